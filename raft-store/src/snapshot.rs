@@ -176,7 +176,12 @@ pub(crate) fn wrap(frames: &[&[u8]]) -> std::io::Result<Vec<u8>> {
     Ok(out)
 }
 
+/// Fails for a frame that the reader would refuse: the log must not be purged for a snapshot that cannot be read.
 fn write_frame(out: &mut impl Write, plain: &[u8]) -> std::io::Result<()> {
+    if plain.len() >= FRAME_BYTES_MAX {
+        let message = format!("a frame has {} bytes; the limit is {FRAME_BYTES_MAX}", plain.len());
+        return Err(std::io::Error::new(std::io::ErrorKind::FileTooLarge, message));
+    }
     let packed = if plain.is_empty() { Vec::new() } else { zstd::encode_all(plain, ZSTD_LEVEL)? };
     let length = u32::try_from(packed.len()).expect("a frame is far below 4 GiB");
     out.write_all(&length.to_le_bytes())?;
@@ -252,5 +257,14 @@ impl<R: Read> Reader<R> {
 
     fn damaged(&self, what: &str) -> DamageError {
         DamageError::Damaged { file: self.path.clone(), offset: self.offset, what: what.to_owned() }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn a_frame_that_cannot_be_read_is_not_written() {
+        let error = super::wrap(&[&vec![0; super::FRAME_BYTES_MAX]]).unwrap_err();
+        assert_eq!(error.kind(), std::io::ErrorKind::FileTooLarge);
     }
 }
