@@ -22,6 +22,7 @@ const FLOORS: &[(&str, u8)] = &[
     ("novacron-lab", 5),
     ("novacron-chaos-tests", 6),
     ("novacron-benchmarks", 6),
+    ("novacron-upgrade-tests", 6),
 ];
 
 /// Libraries, and the only crates that may use them.
