@@ -24,7 +24,7 @@ package-test: ## Install the package on fresh Debian 12 and 13 roots, reboot, up
 	scripts/package-test
 
 .PHONY: upgrade-test
-upgrade-test: ## Upgrade three machines with the first release, installed by hand, to the package, with a VM running; needs root. PROGRAMS=…
+upgrade-test: ## Upgrade three machines with the previous release, installed by hand, to the package, with a VM running; needs root. PROGRAMS=…
 	scripts/packages dpkg-dev mmdebstrap
 	$(if $(PROGRAMS),,cargo build --release -p novacron -p novacron-driver-libvirt -p novacron-guard)
 	scripts/previous
@@ -64,6 +64,15 @@ chaos: ## Five nodes under faults of every kind, and what must hold; then 200 ma
 	target/debug/chaos-tests run --seconds 240 $(PREVIOUS) $(if $(SEED),--seed $(SEED))
 	target/debug/chaos-tests rent --vms 200 $(if $(SEED),--seed $(SEED))
 	cargo test -p novacron-lab --test lab -- --test-threads=1 $(PLANNED)
+
+.PHONY: upgrade-next
+upgrade-next: ## Upgrade five nodes of the last release under faults to a program with one more field and resource than this one; needs root. SEED=…
+	scripts/packages
+	scripts/cargo-all build
+	scripts/previous
+	scripts/previous next
+	for program in target/debug/novacron* target/debug/chaos-tests; do [ -d "$$program" ] || cp -n "$$program" target/next/ || true; done
+	target/next/chaos-tests run --seconds 240 --previous target/previous/novacron $(if $(SEED),--seed $(SEED))
 
 .PHONY: planted
 planted: ## The same with bugs on purpose, one after the other, each until it is noticed. 15 minutes and more.
@@ -118,6 +127,10 @@ bench-growth: ## How it grows, with nodes, with VMs and over late links: writes 
 	scripts/packages
 	cargo build --release -p novacron -p novacron-benchmarks
 	target/release/benchmarks --growth $(if $(ROWS),--row $(ROWS)) --page docs/growth.md --json docs/growth.json
+
+.PHONY: bench-entries
+bench-entries: ## Whether the cost of any command grows with the cluster: one of each at 2,500 and at 20,000 VMs. About 5 minutes.
+	cargo bench -p novacron-domain --bench entries
 
 # The pages are committed as they are built, so that `cargo build` needs no Node.
 .PHONY: web

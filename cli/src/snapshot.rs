@@ -4,6 +4,7 @@ use anyhow::Result;
 use clap::{Args, Subcommand};
 use client::v1::{self, snapshots_client::SnapshotsClient};
 use jiff::Timestamp;
+use serde_json::Value;
 
 use crate::{
     Session, all_pages, call,
@@ -81,7 +82,16 @@ const COLUMNS: &[Column] = &[
         let seconds = row["expiresInSeconds"].as_str().and_then(|text| text.parse::<u64>().ok());
         seconds.map_or_else(|| "-".to_owned(), |seconds| format!("{} h", seconds.div_ceil(3_600)))
     }),
+    wide("VOLUMES", |row| names(&row["volumes"], |volume| volume)),
+    wide("NOT ROLLED BACK", |row| names(&row["skippedVolumes"], |volume| &volume["name"])),
 ];
+
+/// Joins the names in a list.
+fn names(list: &Value, name: fn(&Value) -> &Value) -> String {
+    let names = list.as_array().into_iter().flatten().filter_map(|item| name(item).as_str());
+    let names = names.collect::<Vec<_>>().join(",");
+    if names.is_empty() { "-".to_owned() } else { names }
+}
 
 pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
     match verb {
@@ -139,7 +149,13 @@ pub(crate) async fn roll_back(session: &Session, which: Which) -> Result<()> {
     let done = format!("VM {} rolled back", which.vm);
     let list = format!("novacron snapshot list {}", which.vm);
     let request = which.request(session).await?;
+    let (project, vm, name) =
+        (request.project.clone(), request.vm.clone(), request.snapshot.clone());
+    let snapshot = get(session, project, vm, name).await?;
     let outcome = call!(session, SnapshotsClient<_>, roll_back_vm, request).await?;
+    for volume in snapshot.skipped_volumes {
+        eprintln!("warning: volume {} is not rolled back: {}", volume.name, volume.message);
+    }
     session.settle(&done, Some(outcome)).await?;
     eprintln!("what the disks had before is kept for a day: `{list}` shows it as replaced-N");
     Ok(())

@@ -222,11 +222,8 @@ fn create(draft: &mut Draft, new: Credential) -> Result<(), Rejected> {
     sweep(draft);
     // Root on a node needs emergency access when nothing else works.
     if new.emergency.is_none() {
-        draft.room_for("credentials", draft.state().credentials.len(), limit::CREDENTIALS_MAX)?;
-    }
-    if let Scope::Project(name) = &new.scope {
-        let rows = of_project(draft.state(), name);
-        project::room_in_share(draft, name, "credentials", rows, limit::CREDENTIALS_MAX)?;
+        let project = new.scope.project();
+        project::room_for::<Credential>(draft, project, "credentials", limit::CREDENTIALS_MAX)?;
     }
     draft.reply_object(Credential::KIND, new.id);
     draft.put(new);

@@ -101,15 +101,27 @@ pub struct Ring {
 }
 
 impl Ring {
-    /// Appends an event and drops the oldest ones past the bounds.
+    /// Appends an event and drops the oldest ones that exceed the limits. The new event always stays.
     pub(crate) fn push(&mut self, event: Arc<Event>) {
+        let now_ms = event.at_ms;
         self.weight_bytes += event.weight_bytes();
         self.events.push_back(event);
-        while self.events.len() > limit::EVENTS_MAX || self.weight_bytes > limit::EVENT_BYTES_MAX {
-            let Some(oldest) = self.events.pop_front() else { return };
+        while self.events.len() > 1
+            && self.must_drop_oldest(now_ms)
+            && let Some(oldest) = self.events.pop_front()
+        {
             self.weight_bytes -= oldest.weight_bytes();
             self.floor = oldest.revision;
         }
+    }
+
+    fn must_drop_oldest(&self, now_ms: u64) -> bool {
+        let is_recent = |event: &Arc<Event>| now_ms < event.at_ms + limit::EVENT_GRACE_MS;
+        let bytes_max = match self.events.front().is_some_and(is_recent) {
+            true => limit::EVENT_BURST_BYTES_MAX,
+            false => limit::EVENT_BYTES_MAX,
+        };
+        self.events.len() > limit::EVENTS_MAX || self.weight_bytes > bytes_max
     }
 
     /// Sets what was dropped before the first event, when a ring is restored.

@@ -29,7 +29,7 @@ pub use capability::{Capability, missing_migration};
 pub use capacity::Capacity;
 pub use command::{Grant, HostCommand};
 pub use fencing::{Evidence, Fencing};
-pub(crate) use fencing::{forget_instances, guests_ended};
+pub(crate) use fencing::{driven, forget_instances, guests_ended};
 pub(crate) use lease::expire;
 pub use lease::{Absence, Lease, is_extended};
 pub use machine::Machine;
@@ -219,4 +219,10 @@ pub(crate) fn heard(draft: &mut Draft, id: HostId) {
         draft.look(Look::Place(vm));
         draft.look(Look::Vm(vm));
     }
+}
+
+/// Marks a machine whose instances need more than its capacity.
+pub(crate) fn mark_overbooked(draft: &mut Draft, id: HostId) {
+    let Some(host) = draft.state().hosts.get(&id) else { return };
+    draft.put(host.with(|machine| machine.shrank = true));
 }

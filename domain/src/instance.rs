@@ -38,6 +38,7 @@ mod placement;
 mod rented;
 mod report;
 mod seen;
+mod stray;
 mod twin;
 
 pub use address::Reached;
@@ -49,6 +50,7 @@ pub(crate) use placement::{adopt, book, refusal, try_again};
 pub(crate) use rented::{expect_machine, may_stop, next_rental};
 pub use report::{Ended, Failure, Life, Observed, Report};
 pub(crate) use seen::{Seen, seen};
+pub use stray::{Found, StrayAction};
 
 use std::{net::IpAddr, sync::Arc};
 

@@ -130,8 +130,8 @@ pub const MIGRATION_CONNECTIONS_MAX: u8 = 16;
 pub const MIGRATION_ROUNDS_MAX: u32 = 1_000;
 /// Most projects in a cluster.
 pub const PROJECTS_MAX: usize = 1_000;
-/// The percentage of the images, volumes, credentials, members and locks of a cluster that the people of one project
-/// can create.
+/// The percentage of a cluster's VMs, volumes, snapshots, images, credentials, members and locks that the users of one
+/// project can create. A project can also use this percentage of each queue while other projects have filled it.
 pub const PROJECT_SHARE_PERCENT: usize = 10;
 /// Most credentials in a cluster, including revoked ones until they are deleted.
 pub const CREDENTIALS_MAX: usize = 10_000;
@@ -200,6 +200,8 @@ pub const ABSENCE_MS_MAX: u64 = 2 * 3_600_000;
 
 /// Rows (reports, placements, renewals) that one command may carry.
 pub const BATCH_MAX: usize = 1024;
+/// Related VMs that the affinity rules of one plan's placements may cover. Every node checks them again in one entry.
+pub const PLAN_NEIGHBOURS_MAX: usize = 50_000;
 /// Encoded bytes of one command, and so of one log entry.
 pub const COMMAND_BYTES_MAX: usize = 1024 * 1024;
 
@@ -220,6 +222,11 @@ pub const REQUEST_WINDOW_MS: u64 = 10 * 60 * 1000;
 pub const EVENTS_MAX: usize = 100_000;
 /// Approximate bytes of the events in the ring.
 pub const EVENT_BYTES_MAX: usize = 32 * 1024 * 1024;
+/// How long an event stays in the ring although that exceeds [`EVENT_BYTES_MAX`], milliseconds of lease time. Watchers
+/// need that time to read it.
+pub const EVENT_GRACE_MS: u64 = 10_000;
+/// Approximate bytes of the events in the ring, including those in their grace period.
+pub const EVENT_BURST_BYTES_MAX: usize = 128 * 1024 * 1024;
 
 /// Restarts of a crashing guest wait 1 s, 2 s, 4 s … up to this, milliseconds.
 pub const RESTART_DELAY_MS_MAX: u64 = 5 * 60 * 1000;

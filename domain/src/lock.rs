@@ -236,9 +236,7 @@ fn acquire(draft: &mut Draft, key: LockKey, wish: Waiter, wait_ms: u64) -> Resul
     let ticket = wish.ticket;
     match state.locks.get(&key).map(|lock| Lock::clone(lock)) {
         None => {
-            draft.room_for("locks", state.locks.len(), limit::LOCKS_MAX)?;
-            let rows = state.locks_in(&key.0);
-            project::room_in_share(draft, &key.0, "locks", rows, limit::LOCKS_MAX)?;
+            project::room_for::<Lock>(draft, Some(&key.0), "locks", limit::LOCKS_MAX)?;
             let holder = grant(draft, wish);
             let (project, name) = key;
             draft.put(Lock {

@@ -152,11 +152,7 @@ fn set(draft: &mut Draft, key: MemberKey, role: Role) -> Result<(), Rejected> {
         Some(old) if old.role == role => {}
         Some(_) => draft.then(Consequence::MemberChanged(key.clone())),
         None => {
-            draft.room_for("members", state.members.len(), limit::MEMBERS_MAX)?;
-            if let Scope::Project(name) = scope {
-                let rows = of_project(state, name);
-                project::room_in_share(draft, name, "members", rows, limit::MEMBERS_MAX)?;
-            }
+            project::room_for::<Member>(draft, scope.project(), "members", limit::MEMBERS_MAX)?;
         }
     }
     draft.reply_object(Member::KIND, key.2.as_str());

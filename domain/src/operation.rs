@@ -245,6 +245,16 @@ pub enum Subject {
     },
 }
 
+impl Subject {
+    fn project(&self) -> Option<&Name> {
+        match self {
+            Subject::Vm { project, .. } | Subject::Volume { project, .. } => Some(project),
+            Subject::Vms { project } => project.as_ref(),
+            Subject::Host { .. } | Subject::Cluster | Subject::Alerts { .. } => None,
+        }
+    }
+}
+
 impl Resource for Operation {
     type Key = OperationId;
     const KIND: &'static str = "operation";
@@ -258,11 +268,7 @@ impl Resource for Operation {
         self.revision = revision;
     }
     fn project(&self) -> Option<&Name> {
-        match &self.subject {
-            Subject::Vm { project, .. } | Subject::Volume { project, .. } => Some(project),
-            Subject::Vms { project } => project.as_ref(),
-            Subject::Host { .. } | Subject::Cluster | Subject::Alerts { .. } => None,
-        }
+        self.subject.project()
     }
     fn text_bytes(&self) -> usize {
         self.message.len()

@@ -12,7 +12,7 @@ pub use offers::Offers;
 pub(crate) use offers::{forget_provider, offers};
 pub use quota::Quota;
 pub(crate) use quota::{room_for_operation, room_for_vm, room_for_volume};
-pub(crate) use share::room_in_share;
+pub(crate) use share::room_for;
 pub use usage::Usage;
 pub(crate) use usage::{
     booked_before, booking_changed, operation_changed, vm_changed, volume_changed,

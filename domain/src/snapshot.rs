@@ -5,9 +5,11 @@
 
 mod command;
 mod decide;
+mod volumes;
 
 pub use command::SnapshotCommand;
 pub(crate) use decide::{expire, give_up, lost, settle};
+pub use volumes::Coverage;
 
 use std::sync::Arc;
 
@@ -15,7 +17,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     Revision, State,
-    id::VmId,
+    id::{VmId, VolumeId},
     name::Name,
     table::{Resource, Table, shift},
     vm::{Layer, VmSpec},
@@ -47,6 +49,9 @@ pub struct Snapshot {
     pub must_freeze: bool,
     /// What the VM was to be like.
     pub spec: Arc<VmSpec>,
+    /// The volumes that were attached, with their names, which outlast them here. Empty before protocol 6.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub volumes: Vec<(VolumeId, Name)>,
     /// Lease time at which it is deleted, milliseconds; 0 for never. It counts once the snapshot is taken.
     #[serde(default, skip_serializing_if = "crate::state::is_zero")]
     pub until_ms: u64,
@@ -81,7 +86,18 @@ impl Resource for Snapshot {
         &mut state.snapshots
     }
 
+    fn count_in(state: &State, project: &Name) -> usize {
+        state.snapshot_counts.get(project).copied().unwrap_or_default()
+    }
+
     fn reindex(state: &mut State, old: Option<&Snapshot>, new: Option<&Snapshot>) {
+        if let Some(row) = old.xor(new) {
+            let count = Snapshot::count_in(state, &row.project);
+            match if new.is_some() { count + 1 } else { count - 1 } {
+                0 => state.snapshot_counts.remove(&row.project),
+                count => state.snapshot_counts.insert(row.project.clone(), count),
+            };
+        }
         let ends = |row: &Snapshot| row.taken && row.until_ms > 0;
         let end = |row: &Snapshot| ends(row).then(|| (row.until_ms, row.key()));
         shift(&mut state.snapshots_by_end, old.and_then(end), new.and_then(end));

@@ -41,8 +41,8 @@ use crate::{
     snapshot::{Snapshot, SnapshotKey},
     table::Table,
     token::JoinToken,
-    vm::{Layer, Mac, Vm},
-    volume::{Volume, Whose},
+    vm::{LabelIndex, Layer, Mac, Vm},
+    volume::{FileWork, Volume},
 };
 
 /// The whole cluster. Persistent maps make a clone cost about a microsecond.
@@ -139,7 +139,9 @@ pub struct State {
     pub(crate) vm_names: OrdMap<(Name, Name), VmId>,
     pub(crate) vms_by_image: OrdSet<(ImageId, VmId)>,
     pub(crate) unplaced: OrdSet<VmId>,
-    pub(crate) neighbours: OrdSet<(Name, VmId)>,
+    pub(crate) vm_labels: LabelIndex,
+    /// Deleted VMs whose disks are still in a pool.
+    pub(crate) deleting_in_pools: OrdSet<VmId>,
     /// The hardware addresses that were given out.
     pub(crate) macs: OrdSet<(Mac, VmId)>,
     /// VMs that are still to be made from another VM's snapshot, by that.
@@ -148,8 +150,9 @@ pub struct State {
     pub(crate) volumes_by_vm: OrdSet<(VmId, VolumeId)>,
     /// What is booked in pools.
     pub(crate) pooled: pool::Booked,
-    /// Whose files a host is to copy or to remove.
-    pub(crate) going: OrdSet<Whose>,
+    pub(crate) file_work: FileWork,
+    /// The number of snapshots in each project that has any.
+    pub(crate) snapshot_counts: OrdMap<Name, usize>,
     pub(crate) snapshots_by_end: OrdSet<(u64, SnapshotKey)>,
     pub(crate) instances_by_vm: OrdMap<VmId, InstanceId>,
     pub(crate) spares_by_vm: OrdMap<VmId, InstanceId>,
@@ -222,13 +225,15 @@ impl Default for State {
             vm_names: OrdMap::new(),
             vms_by_image: OrdSet::new(),
             unplaced: OrdSet::new(),
-            neighbours: OrdSet::new(),
+            vm_labels: LabelIndex::default(),
+            deleting_in_pools: OrdSet::new(),
             macs: OrdSet::new(),
             clones: OrdSet::new(),
             volume_names: OrdMap::new(),
             volumes_by_vm: OrdSet::new(),
             pooled: OrdMap::new(),
-            going: OrdSet::new(),
+            file_work: FileWork::default(),
+            snapshot_counts: OrdMap::new(),
             snapshots_by_end: OrdSet::new(),
             instances_by_vm: OrdMap::new(),
             spares_by_vm: OrdMap::new(),
@@ -271,8 +276,8 @@ impl State {
             settings: _, migration_policies: _, alert_rules: _, alerts: _, silences: _, nodes: _,
 tokens: _, credentials: _, data_keys: _, providers: _, regions: _, volumes: _, snapshots: _, sessions: _, currencies: _, issuers: _, members: _,
             // Indexes: they are made again from the rows.
-            vm_names: _, vms_by_image: _, unplaced: _, neighbours: _, macs: _, clones: _,
-            volume_names: _, volumes_by_vm: _, pooled: _, going: _, snapshots_by_end: _, instances_by_vm: _,
+            vm_names: _, vms_by_image: _, unplaced: _, vm_labels: _, deleting_in_pools: _, macs: _, clones: _,
+            volume_names: _, volumes_by_vm: _, pooled: _, file_work: _, snapshot_counts: _, snapshots_by_end: _, instances_by_vm: _,
             spares_by_vm: _, instances_by_host: _, used: _, movable: _, host_names: _,
             image_names: _, provider_names: _, rented: _, operations_open: _, operations_ended: _, operations_stuck: _,
             locks_by_end: _, operations_by_parent: _, queues: _, operations_by_host: _,

@@ -39,6 +39,10 @@ pub trait Resource: Clone + Sized + 'static {
     fn left_in<'a>(state: &'a State, project: &'a Name) -> impl Iterator<Item = &'a Arc<Self>> {
         Self::table(state).values().filter(move |row| row.project() == Some(project))
     }
+    /// The number of rows in `project`.
+    fn count_in(state: &State, project: &Name) -> usize {
+        Self::left_in(state, project).count()
+    }
     /// What whoever wants to delete `project` is told: it has `count` such rows, and this is the first.
     fn why_kept(&self, project: &Name, count: usize) -> String {
         let (s, them) = if count == 1 { ("", "it") } else { ("s", "them") };

@@ -14,6 +14,7 @@ mod evacuate;
 mod failover;
 mod guest;
 mod hardware;
+mod label_index;
 mod mac;
 mod mutability;
 mod nowhere;
@@ -37,7 +38,8 @@ pub use cpu::{CPU_DEFAULT, CPU_HOST, Cpus, missing_cpu};
 pub(crate) use decide::{create, delete, existing, forget_if_gone, idle, settled};
 pub use disks::{Disks, Layer, Origin, Plugged, Rollback, missing_disks};
 pub(crate) use disks::{
-    are_changed as disks_are_changed, is_first, is_none, reconfigure, settle as settle_disks,
+    are_changed as disks_are_changed, is_first, is_none, reconfigure, release_volumes,
+    settle as settle_disks,
 };
 pub use evacuate::may_migrate;
 pub(crate) use evacuate::{can_migrate, evacuate, send_home};
@@ -45,6 +47,7 @@ pub use failover::{awaits_failover, failovers, is_failing_over, why_unknown};
 pub(crate) use failover::{make_anew, relocate};
 pub(crate) use guest::{halted, instance_ended};
 pub use hardware::{DiskBus, Firmware};
+pub(crate) use label_index::LabelIndex;
 pub use mac::{InvalidMac, Mac};
 pub use mutability::{FIELDS, Takes};
 pub use nowhere::{no_host, without_hosts};
@@ -58,7 +61,7 @@ pub(crate) use pool::{
 pub(crate) use reference::Reference;
 pub(crate) use relocate::{any_copy_may_count, copy_removed, disks_copied, give_up_move, way};
 pub use spec::{Disk, Failover, Network, Nic, RunPolicy, VmSpec, default_priority};
-pub(crate) use take_back::take_back;
+pub(crate) use take_back::{may_take_back, take_back};
 pub use user_data::UserData;
 
 use std::sync::Arc;
@@ -74,7 +77,7 @@ use crate::{
     name::Name,
     pool as pools, project,
     table::{Resource, Table, shift},
-    volume::{Copies, Whose},
+    volume::Copies,
 };
 
 /// What the instance is wanted to be.
@@ -246,6 +249,9 @@ impl Resource for Vm {
     fn left_in<'a>(state: &'a State, project: &'a Name) -> impl Iterator<Item = &'a Arc<Vm>> {
         state.vms_in(project)
     }
+    fn count_in(state: &State, project: &Name) -> usize {
+        usize::try_from(state.usage_of(project).vms).unwrap_or(usize::MAX)
+    }
     fn why_kept(&self, project: &Name, count: usize) -> String {
         format!("project {project} has {count} VMs; delete them first")
     }
@@ -281,11 +287,10 @@ impl Resource for Vm {
         let clones =
             |vm: &Vm| vm.origin.filter(|_| !vm.cloned).map(|origin| (origin.vm, origin.to, vm.id));
         shift(&mut state.clones, old.and_then(clones), new.and_then(clones));
-        let going = |vm: &Vm| vm.copies.has_errands().then_some(Whose::Vm(vm.id));
-        shift(&mut state.going, old.and_then(going), new.and_then(going));
-        let near = |vm: &&Vm| vm.spec.placement.has_neighbours();
-        let near = |vm: Option<&Vm>| vm.filter(near).map(|vm| (vm.project.clone(), vm.id));
-        shift(&mut state.neighbours, near(old), near(new));
+        state.file_work.update(old.map(Vm::file_work), new.map(Vm::file_work));
+        let clears = |vm: &Vm| (vm.deleting && vm.pool.is_some()).then_some(vm.id);
+        shift(&mut state.deleting_in_pools, old.and_then(clears), new.and_then(clears));
+        state.vm_labels.update(old, new);
         // Whether it has an instance is for instances to note.
         if old.map(|vm| vm.deleting) == new.map(|vm| vm.deleting) {
             return;

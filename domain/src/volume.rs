@@ -12,15 +12,19 @@
 mod command;
 mod copies;
 mod decide;
+mod file_work;
 mod files;
 mod relocate;
+mod removal;
 
 pub use command::VolumeCommand;
 pub(crate) use copies::is_first;
 pub use copies::{Copies, Moving};
-pub(crate) use decide::{host_gone, settle, vm_gone};
+pub(crate) use decide::{settle, vm_gone};
+pub(crate) use file_work::FileWork;
 pub use files::{Copied, Errand, Files, Home, Whose};
 pub(crate) use relocate::{any_copy_may_count, host_lost, is_past_recall, moved};
+pub(crate) use removal::{forget_project, host_gone};
 
 use std::sync::Arc;
 
@@ -38,7 +42,7 @@ use crate::{
 };
 
 /// Where a volume lies.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Place {
     /// On this host. Only a VM that is there can have it.
@@ -89,12 +93,20 @@ pub struct Volume {
     /// The VM that has it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub attached: Option<Attachment>,
+    /// The last attachment, while the volume is detached. That VM's snapshots keep their data of the volume until another
+    /// VM attaches it. Since protocol 6.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub previous: Option<Attachment>,
     /// Whether it is deleted with the VM that has it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub goes_with_vm: bool,
     /// On its way out: a host is to remove it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub deleting: bool,
+    /// Whether its project was deleted while its files waited for removal. A new project of that name does not own it.
+    /// Since protocol 6.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub project_deleted: bool,
     /// Wall time of creation, Unix milliseconds.
     pub created_wall_ms: u64,
     /// The entry that changed it last; its etag.
@@ -146,7 +158,7 @@ impl Resource for Volume {
         self.revision = revision;
     }
     fn project(&self) -> Option<&Name> {
-        Some(&self.project)
+        (!self.project_deleted).then_some(&self.project)
     }
     fn text_bytes(&self) -> usize {
         0
@@ -173,8 +185,7 @@ impl Resource for Volume {
         }
         let vm = |row: &Volume| row.attached.map(|attached| (attached.vm, row.id));
         shift(&mut state.volumes_by_vm, old.and_then(vm), new.and_then(vm));
-        let going = |row: &Volume| row.has_errands().then_some(Whose::Volume(row.id));
-        shift(&mut state.going, old.and_then(going), new.and_then(going));
+        state.file_work.update(old.map(Volume::file_work), new.map(Volume::file_work));
         instance::tally(&mut state.used, old.and_then(Volume::takes), new.and_then(Volume::takes));
         project::volume_changed(state, old, new);
         pool::volume_changed(&mut state.pooled, old, new);
@@ -206,6 +217,11 @@ impl State {
         let from = (vm, VolumeId::from_untyped_uuid(uuid::Uuid::nil()));
         let upto = (vm, VolumeId::from_untyped_uuid(uuid::Uuid::max()));
         self.volumes_by_vm.range(from..=upto).filter_map(|(_, id)| self.volumes.get(id))
+    }
+
+    /// Whether a volume is being detached from `vm`.
+    pub(crate) fn is_detaching(&self, vm: VmId) -> bool {
+        self.volumes_of(vm).any(|row| row.attached.is_some_and(|it| it.leaves.is_some()))
     }
 
     /// What `vm` is to have, in the order of attaching.

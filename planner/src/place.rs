@@ -23,6 +23,7 @@ use domain::{
     host::{Capacity, Host, Reserve, Share},
     id::{HostId, VmId},
     instance::Instance,
+    limit::PLAN_NEIGHBOURS_MAX,
     name::Name,
     vm::{Affinity, Vm, VmSpec, is_failing_over, no_host},
 };
@@ -138,8 +139,8 @@ impl<'a> Want<'a> {
 /// What decides where a VM fits: two VMs that want the same fit on the same hosts.
 type Same<'a> = (Capacity, Option<&'a Name>);
 
-/// Plans for the VMs that have no instance, until `limit` are placed. Those that fit nowhere hold
-/// nobody up.
+/// Plans for the VMs that have no instance, until `limit` are placed or their affinity rules cover
+/// [`PLAN_NEIGHBOURS_MAX`] VMs. Those that fit nowhere hold nobody up.
 #[must_use]
 pub fn place(state: &State, limit: usize) -> Placement {
     let mut hosts: Vec<Candidate> =
@@ -153,8 +154,9 @@ pub fn place(state: &State, limit: usize) -> Placement {
         .collect();
     // The plan only fills hosts, so what fits nowhere once does not fit later in it.
     let mut hopeless: BTreeMap<Same, Arc<str>> = BTreeMap::new();
+    let mut neighbours = 0;
     for vm in state.unplaced() {
-        if placement.placed.len() >= limit {
+        if placement.placed.len() >= limit || neighbours >= PLAN_NEIGHBOURS_MAX {
             break;
         }
         let want = Want::of(state, vm, &placement.placed).beside(state, vm, &hosts);
@@ -171,6 +173,7 @@ pub fn place(state: &State, limit: usize) -> Placement {
             Some(index) => {
                 let candidate = &mut hosts[index];
                 candidate.take(&want);
+                neighbours += want.affinity.cost();
                 placement.placed.push((vm.id, candidate.host.id));
                 ranking.push((score::spread(candidate), std::cmp::Reverse(index)));
             }

@@ -7,7 +7,7 @@ use backon::{BackoffBuilder, ExponentialBuilder};
 use domain::{
     State,
     id::VmId,
-    instance::{Action, Instance, Landing, Life, Observed, Report, Role},
+    instance::{Action, Instance, Landing, Life, Observed, Phase, Report, Role},
     limit,
     name::Name,
     operation::{Operation, Progress},
@@ -296,7 +296,9 @@ impl Task {
         // A provider has other words for it each time.
         let known = same || (waits && self.tools.provider.is_some() && self.row.failure.is_some());
         let release = matches!(self.action, Some(Action::Release | Action::SetAside));
-        let counts = failed && self.awaited && !waits;
+        // Only a report frees the volumes of a failed instance.
+        let detaches = self.action == Some(Action::Reconfigure) && self.row.phase == Phase::Failed;
+        let counts = failed && (self.awaited || detaches) && !waits;
         if !self.is_progress(seen) && known && !release && !counts && more == More::default() {
             // Nothing to tell; the wish is still there and is looked at again.
             return if failed { Err("it keeps failing".to_owned()) } else { Ok(()) };

@@ -1,8 +1,15 @@
 //! What is on a host and belongs to no instance there. It may be all that is left of what somebody wrote: it is never
 //! removed, and a guest is ended only when its VM goes on elsewhere.
 
-use domain::{State, instance::Observed};
+use domain::{
+    State,
+    envelope::Command,
+    id::InstanceId,
+    instance::{Found, InstanceCommand, StrayAction},
+    limit,
+};
 use drivers::{Aside, Observation};
+use newtype_uuid::GenericUuid;
 use raft_store::Consistency;
 
 use super::{HostState, instance::within};
@@ -10,50 +17,50 @@ use super::{HostState, instance::within};
 /// Why disks were set aside that a sweep has found.
 const FOUND: &str = "the VM is not placed on this host";
 
-/// What is done about one.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Fate {
-    /// Its guest, or the host that it is of, may be wanted as it is.
-    Stays,
-    /// It stands in the way of its VM, or rests.
-    SetAside,
-}
-
-fn fate(state: &State, stray: &Observation) -> Fate {
-    let executes = match stray.observed {
-        Observed::Running | Observed::Paused | Observed::Incoming | Observed::Arrived => true,
-        Observed::Absent | Observed::Ready | Observed::Stopped(_) => false,
-    };
-    match state.instance_of(stray.vm) {
-        // This may be that instance, on a host that has another name.
-        Some(instance) if !state.is_known(instance) => Fate::Stays,
-        Some(_) => Fate::SetAside,
-        None if executes => Fate::Stays,
-        None => Fate::SetAside,
-    }
-}
-
 impl HostState {
     /// Sees to instances that the state does not place here. Asked of the newest state, since this view may be old.
     pub(super) async fn settle_strays(&mut self, strays: &[&Observation]) {
         let mut staying = 0;
         if !strays.is_empty() {
             let Ok(view) = self.tools.store.read(Consistency::Linearizable).await else { return };
+            let mut found = Vec::new();
             for stray in strays {
                 if self.belongs_here(&view.state, stray.vm) {
                     continue;
                 }
-                match fate(&view.state, stray) {
-                    Fate::Stays => staying += 1,
-                    Fate::SetAside => self.set_aside(&view.state, stray).await,
+                match view.state.stray_action(stray.vm, stray.observed) {
+                    StrayAction::Keep => staying += 1,
+                    StrayAction::Claim => found.push(*stray),
+                    StrayAction::SetAside => self.set_aside(&view.state, stray).await,
                 }
             }
+            self.claim_strays(&view.state, &found).await;
         }
         let host = &self.tools.host.name;
         if staying > self.staying {
             tracing::warn!(%host, count = staying, "found VMs that do not belong on this host; leaving them as they are, see `novacron host orphans`");
         }
         self.staying = staying;
+    }
+
+    /// Reports VMs that came to this host after the backup from which the cluster was restored. The next sweep retries.
+    async fn claim_strays(&self, state: &State, strays: &[&Observation]) {
+        let Some(host) = state.hosts.get(&self.tools.host.id) else { return };
+        let found = |stray: &&Observation| Found {
+            vm: stray.vm,
+            instance: InstanceId::from_untyped_uuid(uuid::Uuid::now_v7()),
+            host: host.id,
+            fence: host.fence,
+            observed: stray.observed,
+            starts: stray.starts,
+        };
+        for strays in strays.chunks(limit::BATCH_MAX) {
+            tracing::info!(host = %host.name, count = strays.len(), "found VMs that the restored state has on other hosts; keeping them here");
+            let command = InstanceCommand::Found(strays.iter().map(found).collect());
+            if let Err(error) = self.tools.store.propose_as_node(Command::Instance(command)).await {
+                tracing::warn!(host = %host.name, %error, "cannot report the VMs that were found; retrying");
+            }
+        }
     }
 
     async fn set_aside(&self, state: &State, stray: &Observation) {

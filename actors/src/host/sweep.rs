@@ -170,7 +170,10 @@ pub(super) fn difference(row: &Instance, seen: Option<&Observation>) -> Option<R
         return None;
     }
     let observed = seen.map_or(Observed::Absent, |seen| seen.observed);
+    // After a restore the row is believed only once the guest was reported.
+    let confirms = row.inherited && observed == Observed::Running;
     let same = row.phase.next(observed) == row.phase
+        && !confirms
         && seen.is_none_or(|seen| {
             seen.reboots <= row.reboots && seen.starts <= row.starts && seen.changes <= row.changes
         });

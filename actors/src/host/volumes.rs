@@ -50,15 +50,18 @@ impl HostState {
         let mut gone = Vec::new();
         for (files, removed) in self.volumes.removing.ended().await {
             match removed {
-                Ok(()) => gone.push((files.of, files.copy)),
+                Ok(()) => gone.push(files),
                 Err(error) => {
                     tracing::warn!(?files, host = %host.name, %error, "cannot remove the files of a disk; retrying");
                 }
             }
         }
-        if !gone.is_empty() {
-            self.tell_of_volumes(VolumeCommand::Removed(gone)).await;
-        }
+        let Some(row) = state.hosts.get(&host.id).filter(|_| !gone.is_empty()) else { return };
+        let command = match state.speaks(6) {
+            true => VolumeCommand::FilesRemoved { host: row.id, fence: row.fence, files: gone },
+            false => VolumeCommand::Removed(gone.iter().map(|it| (it.of, it.copy)).collect()),
+        };
+        self.tell_of_volumes(command).await;
     }
 
     /// Has this host's share of volumes copied, and tells how far that is. What fails is tried again.

@@ -68,6 +68,10 @@ pub(crate) enum Consequence {
     MakeAnew(VmId, OperationId, String),
     /// A host has reported of a VM's instance.
     Seen(Seen),
+    /// A VM's failed instance has no guest, so it holds no volume open.
+    GuestAbsent(VmId),
+    /// A host has more instances than it has capacity for.
+    Overbooked(HostId),
     /// A VM's disks were made in its pool.
     DisksMade(VmId),
     /// The disks of a VM that is deleted were removed from its pool.
@@ -96,7 +100,7 @@ pub(crate) enum Consequence {
     /// How far a host is with a copy of the disks that a VM was made with.
     DisksCopied(VmId, u64, Copied),
     /// A copy of a VM's disks is gone that was to be removed.
-    CopyRemoved(VmId, u64),
+    CopyRemoved(VmId, u64, Option<volume::Place>),
     /// A host was removed, which this operation drained.
     HostGone(HostId, Option<OperationId>),
 
@@ -138,6 +142,7 @@ impl Consequence {
                 credential::forget(draft, &name);
                 member::forget_project(draft, &name);
                 alert::forget_project(draft, &name);
+                volume::forget_project(draft, &name);
             }
             Consequence::ImageGone(id) => provider::forget_image(draft, id),
             Consequence::ZonesAdded(id, name, kind, zones) => {
@@ -171,6 +176,8 @@ impl Consequence {
             Consequence::Relocate(vm, operation) => vm::relocate(draft, vm, operation),
             Consequence::MakeAnew(vm, operation, why) => vm::make_anew(draft, vm, operation, &why),
             Consequence::Seen(seen) => instance::seen(draft, seen),
+            Consequence::GuestAbsent(vm) => vm::release_volumes(draft, vm),
+            Consequence::Overbooked(id) => host::mark_overbooked(draft, id),
             Consequence::DisksMade(vm) => vm::note_made(draft, vm),
             Consequence::DisksRemoved(vm) => vm::note_cleared(draft, vm),
             Consequence::Failed(vm, why) => operation::failed(draft, vm, &why),
@@ -190,8 +197,8 @@ impl Consequence {
             Consequence::DisksCopied(vm, copy, copied) => {
                 vm::disks_copied(draft, vm, copy, copied);
             }
-            Consequence::CopyRemoved(vm, copy) => {
-                vm::copy_removed(draft, vm, |home| home.copy == copy);
+            Consequence::CopyRemoved(vm, copy, place) => {
+                vm::copy_removed(draft, vm, |home| home.is(copy, place));
             }
             Consequence::HostGone(id, drain) => operation::host_gone(draft, id, drain),
             Consequence::Begin(operation) => operation::accept(draft, *operation),

@@ -92,7 +92,7 @@ impl Evidence {
 }
 
 /// The host, if the node that drives it under this lease speaks of it.
-pub(super) fn driven(draft: &Draft, id: HostId, fence: Fence) -> Result<Host, Rejected> {
+pub(crate) fn driven(draft: &Draft, id: HostId, fence: Fence) -> Result<Host, Rejected> {
     let host = held(draft, id, fence)?;
     if matches!(*draft.principal(), Principal::Node(node) if node == host.node) {
         return Ok(host);

@@ -39,11 +39,7 @@ fn create(draft: &mut Draft, image: Image) -> Result<(), Rejected> {
         let message = format!("image {} exists already; choose another name", image.name);
         return Err(Rejected::new(Reason::NameTaken, message));
     }
-    draft.room_for("images", state.images.len(), limit::IMAGES_MAX)?;
-    if let Some(name) = &image.project {
-        let rows = Image::left_in(state, name);
-        project::room_in_share(draft, name, "images", rows, limit::IMAGES_MAX)?;
-    }
+    project::room_for::<Image>(draft, image.project.as_ref(), "images", limit::IMAGES_MAX)?;
     let mut parts: Vec<Part> = image.files.iter().map(|file| file.part).collect();
     parts.sort_unstable();
     match parts.as_slice() {

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{Place, Reached, Report, decide};
+use super::{Found, Place, Reached, Report, decide};
 use crate::{
     Draft,
     cluster::PROTOCOL_OLDEST,
@@ -28,6 +28,8 @@ pub enum InstanceCommand {
     Report(Vec<Report>),
     /// Where a node's guests are reached. The same holds.
     Reached(Vec<Reached>),
+    /// Instances that hosts found after a restore, and that the state has on other hosts. The same holds. Since protocol 6.
+    Found(Vec<Found>),
 }
 
 impl NounCommand for InstanceCommand {
@@ -46,6 +48,7 @@ impl NounCommand for InstanceCommand {
                 || report.failure.as_ref().is_some_and(|failure| failure.refused)
         };
         match self {
+            InstanceCommand::Found(_) => 6,
             InstanceCommand::Reached(_) => 5,
             InstanceCommand::Report(rows) if rows.iter().any(is_newer) => 5,
             InstanceCommand::Place(_)

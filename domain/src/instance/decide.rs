@@ -1,6 +1,6 @@
 //! The rules of instances.
 
-use super::{InstanceCommand, address, placement, report};
+use super::{InstanceCommand, address, placement, report, stray};
 use crate::{
     Draft,
     follow::{Consequence, follow},
@@ -22,6 +22,7 @@ pub(super) fn decide(draft: &mut Draft, command: InstanceCommand) -> Result<(), 
         InstanceCommand::Evacuate(rows) | InstanceCommand::Relocate(rows) => rows.len(),
         InstanceCommand::Report(rows) => rows.len(),
         InstanceCommand::Reached(rows) => rows.len(),
+        InstanceCommand::Found(rows) => rows.len(),
     };
     if rows > limit::BATCH_MAX {
         let message = format!("{rows} rows; at most {} fit in one command", limit::BATCH_MAX);
@@ -45,6 +46,9 @@ pub(super) fn decide(draft: &mut Draft, command: InstanceCommand) -> Result<(), 
         }
         InstanceCommand::Reached(rows) => {
             each(draft, rows, |draft, row| address::note(draft, node, row));
+        }
+        InstanceCommand::Found(rows) => {
+            each(draft, rows, |draft, row| stray::claim(draft, node, row))
         }
     }
     Ok(())

@@ -101,7 +101,9 @@ impl State {
             return Action::Kill;
         }
         let next = self.next_for_active(instance, vm);
-        let changes = next == Action::Rest && lags && instance.phase.has_disks();
+        let releases =
+            instance.phase == Phase::Failed && self.speaks(6) && self.is_detaching(vm.id);
+        let changes = next == Action::Rest && lags && (instance.phase.has_disks() || releases);
         if changes { Action::Reconfigure } else { next }
     }
 

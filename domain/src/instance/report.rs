@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{Instance, Landing, Phase, Seen, pair, rented};
 use crate::{
-    Draft, Fence,
+    Draft, Fence, State,
     follow::Consequence,
     id::{InstanceId, NodeId, OperationId},
     limit,
@@ -156,6 +156,15 @@ pub(super) fn drives(draft: &Draft, node: NodeId, instance: &Instance) -> bool {
     host.is_some_and(|host| host.node == node && host.ended().is_none())
 }
 
+/// Whether a report shows that a failed instance has no guest while a volume is being detached from it.
+fn is_detach_of_failed(state: &State, instance: &Instance, report: &Report) -> bool {
+    state.speaks(6)
+        && instance.phase == Phase::Failed
+        && instance.phase.next(report.observed) == Phase::Failed
+        && report.failure.is_some()
+        && state.is_detaching(instance.vm)
+}
+
 /// Notes one report, unless it is a stale owner's.
 pub(super) fn note(draft: &mut Draft, node: NodeId, report: Report) {
     let Some(old) = draft.state().instances.get(&report.instance).cloned() else { return };
@@ -203,6 +212,10 @@ pub(super) fn note(draft: &mut Draft, node: NodeId, report: Report) {
     }
     if old.rental.is_some() && rented::note(draft, &old, &vm, &report) {
         return;
+    }
+    if is_detach_of_failed(draft.state(), &old, &report) {
+        // The instance keeps the reason for which it failed first.
+        return draft.then(Consequence::GuestAbsent(vm.id));
     }
     let mut new = Instance::clone(&old);
     new.phase = old.phase.next(report.observed);

@@ -17,12 +17,12 @@ impl State {
         self.hosts_of_a_twin(instance).next().is_some()
     }
 
-    /// Whether a machine of a VM that no row has is its twin, when it is found in a zone: the VM is on a host of which somebody
-    /// hears, and not around there.
+    /// Whether a machine of a VM that no row has is its twin, when it is found in a zone: the VM is certainly on another
+    /// host, and not in that region.
     #[must_use]
     pub fn is_twin(&self, vm: VmId, zone: HostId) -> bool {
-        let is_known = self.instance_of(vm).is_some_and(|instance| self.is_known(instance));
-        is_known && !self.vms_around(zone).contains(&vm)
+        let is_elsewhere = self.instance_of(vm).is_some_and(|it| self.outranks(it, true));
+        is_elsewhere && !self.vms_around(zone).contains(&vm)
     }
 
     /// The hosts that such a twin may be on: those of that epoch, until they have been taken up, for long enough to be looked

@@ -14,7 +14,7 @@ use crate::{
     limit, migration,
     rejected::{Reason, Rejected},
     setting::Key,
-    vm::Vm,
+    vm::{self, Vm},
     volume,
 };
 
@@ -43,6 +43,8 @@ pub(crate) fn settle(draft: &mut Draft, id: VmId) {
         }
         return;
     };
+    // A failed instance can still release volumes.
+    let detaches = operation.kind == Kind::Detach && state.speaks(6);
     if operation.status == Status::Unwinding {
         if kind::is_as_desired(vm.desired, instance.phase) {
             end(draft, operation.id, Status::RolledBack, "cancelled".to_owned());
@@ -57,7 +59,7 @@ pub(crate) fn settle(draft: &mut Draft, id: VmId) {
         };
         let message = message.to_owned();
         end(draft, operation.id, Status::Done, message);
-    } else if instance.phase == InstancePhase::Failed && !vm.deleting {
+    } else if instance.phase == InstancePhase::Failed && !vm.deleting && !detaches {
         let message = instance.failure.clone().unwrap_or_default();
         end(draft, operation.id, Status::Stuck, message);
     } else {
@@ -273,6 +275,7 @@ pub(super) fn cancel(draft: &mut Draft, id: OperationId) -> Result<(), Rejected>
     if !operation.kind.definition().is_undoable {
         return refuse("cannot be undone");
     }
+    vm::may_take_back(state, &operation)?;
     draft.reply_operation(id);
     draft.put(Operation { status: Status::Unwinding, ..Operation::clone(&operation) });
     draft.then(Consequence::TakeBack(operation));

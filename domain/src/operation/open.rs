@@ -58,7 +58,7 @@ pub(super) fn open_of(
     let definition = kind.definition();
     let is_parent = definition.is_parent || subject == Subject::Cluster;
     if !definition.is_urgent && !is_parent {
-        queue::room(state, class, instead_of.map(Arc::as_ref))?;
+        queue::room(draft, class, subject.project(), instead_of.map(Arc::as_ref))?;
     }
     if let Subject::Vm { project, .. } = &subject
         && instead_of.is_none()

@@ -26,6 +26,7 @@ use crate::{
     instance::Instance,
     limit,
     name::Name,
+    principal::Principal,
     rejected::{Reason, Rejected},
     table::{Resource, shift},
     vm::Vm,
@@ -146,15 +147,28 @@ pub(super) fn reindex(state: &mut State, old: Option<&Operation>, new: Option<&O
     }
 }
 
-/// Refuses what a full queue cannot take. Whoever takes the place of another that waits needs none.
+/// Refuses an operation if its queue is full. One that replaces a waiting operation needs no room.
+///
+/// From protocol 6 on a full queue still takes a share from each project, and the migrations of drains, which the leader
+/// limits itself.
 pub(super) fn room(
-    state: &State,
+    draft: &Draft,
     class: Class,
+    project: Option<&Name>,
     instead_of: Option<&Operation>,
 ) -> Result<(), Rejected> {
-    let leaves = instead_of.is_some_and(|other| other.waits() && other.class == class);
-    let waiting = state.waiting_count(class) as u64 - u64::from(leaves);
-    if waiting < state.setting(class.queued_max()) {
+    let state = draft.state();
+    let leaves = u64::from(instead_of.is_some_and(|other| other.waits() && other.class == class));
+    let (waiting, max) =
+        (state.waiting_count(class) as u64 - leaves, state.setting(class.queued_max()));
+    if waiting < max {
+        return Ok(());
+    }
+    let line = state.queues.get(&class).and_then(|queue| queue.lines.get(&project.cloned()));
+    let own = line.map_or(0, |line| line.turns.len() as u64).saturating_sub(leaves);
+    let share = (max * limit::PROJECT_SHARE_PERCENT as u64).div_ceil(100);
+    let is_drain = class == Class::Migrations && matches!(draft.principal(), Principal::Node(_));
+    if state.speaks(6) && (own < share || is_drain) {
         return Ok(());
     }
     let class = class.as_str();

@@ -2,6 +2,9 @@
 
 use std::sync::Arc;
 
+use newtype_uuid::GenericUuid;
+use uuid::Uuid;
+
 use super::{Kind, Migration, Operation, Status, migration, queue, step};
 use crate::{
     Draft,
@@ -10,6 +13,7 @@ use crate::{
     project,
     rejected::{Reason, Rejected},
     table::Resource,
+    vm,
 };
 
 /// From its first step: an instance that could not be made is made once more.
@@ -33,7 +37,7 @@ pub(super) fn resume(draft: &mut Draft, id: OperationId) -> Result<(), Rejected>
         );
         return Err(Rejected::new(Reason::NotStuck, message));
     }
-    queue::room(state, operation.class, None)?;
+    queue::room(draft, operation.class, operation.project(), None)?;
     if let Some(project) = operation.project() {
         project::room_for_operation(state, operation.kind, project)?;
     }
@@ -98,6 +102,7 @@ pub(super) fn abandon(draft: &mut Draft, id: OperationId) -> Result<(), Rejected
         );
         return Err(Rejected::new(Reason::NotCancellable, message));
     }
+    vm::may_take_back(draft.state(), &operation)?;
     let message = format!("abandoned; {}", operation.message);
     draft.put(Operation { status: Status::RolledBack, message, ..operation.clone() });
     draft.then(Consequence::TakeBack(Arc::new(operation)));
@@ -118,9 +123,19 @@ fn is_heard(draft: &Draft, host: HostId) -> bool {
     draft.state().hosts.get(&host).is_some_and(|host| host.is_reachable())
 }
 
-/// The operation, if a person may still take it up.
+/// The operation, if it is to be kept for a user to retry. From protocol 6 on that is only the newest stuck operation of
+/// each VM, which limits their number.
 pub(super) fn resumable(draft: &Draft, id: OperationId) -> Option<Operation> {
-    stuck(draft, id).ok().filter(|operation| !operation.is_parent())
+    let state = draft.state();
+    let is_newest = |operation: &Operation| {
+        let Some(vm) = operation.vm() else { return false };
+        let [first, last] = [Uuid::nil(), Uuid::max()].map(OperationId::from_untyped_uuid);
+        let others = state.operations_stuck.range((Some(vm), first)..=(Some(vm), last)).rev();
+        let mut others = others.filter_map(|(_, other)| state.operations.get(other));
+        others.all(|other| other.accepted <= operation.accepted)
+    };
+    let operation = stuck(draft, id).ok().filter(|operation| !operation.is_parent());
+    operation.filter(|operation| !state.speaks(6) || is_newest(operation))
 }
 
 /// The operation, if it is stuck and nothing else was asked of its VM since.

@@ -1,27 +1,28 @@
-//! How much of what the cluster has room for the people of one project may fill, so that others find room.
+//! Limits on the number of rows. One project can fill only a share of each table, so that the others can still create rows.
 
 use super::offers::is_member;
 use crate::{
     Draft, limit,
     name::Name,
     rejected::{Reason, Rejected},
+    table::Resource,
 };
 
-/// Refuses one more of `rows`, which are those of `project`, when its people have made their share of `max`. Who has a
-/// role in the cluster may make more.
-pub(crate) fn room_in_share<T>(
+/// Refuses one more row if the table has `max` rows, or if `project` has its share of them. Callers with a role in the
+/// cluster may exceed the share. `what` is the plural for messages.
+pub(crate) fn room_for<R: Resource>(
     draft: &Draft,
-    project: &Name,
+    project: Option<&Name>,
     what: &str,
-    rows: impl Iterator<Item = T>,
     max: usize,
 ) -> Result<(), Rejected> {
-    let most = max * limit::PROJECT_SHARE_PERCENT / 100;
-    if !is_member(draft) || rows.take(most).count() < most {
-        return Ok(());
-    }
+    let state = draft.state();
+    let (rows, share) = (R::table(state).len(), max * limit::PROJECT_SHARE_PERCENT / 100);
+    draft.room_for(what, rows, max)?;
+    let is_full = |project: &&Name| rows >= share && R::count_in(state, project) >= share;
+    let Some(project) = project.filter(|_| is_member(draft)).filter(is_full) else { return Ok(()) };
     let message = format!(
-        "project {project} has {most} {what}, which is the most its own credentials can create; delete some, or ask an \
+        "project {project} has {share} {what}, which is the most its own credentials can create; delete some, or ask an \
          admin of the cluster"
     );
     Err(Rejected::new(Reason::QuotaExceeded, message))

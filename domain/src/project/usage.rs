@@ -104,8 +104,8 @@ pub(crate) fn booked_before(state: &State, vm: VmId, old: Option<&Instance>) -> 
 
 /// Counts a volume whose row has changed.
 pub(crate) fn volume_changed(state: &mut State, old: Option<&Volume>, new: Option<&Volume>) {
-    let uses = |volume: &Volume| (volume.project.clone(), Usage::of_volume(volume));
-    shift(state, old.map(uses), new.map(uses));
+    let uses = |volume: &Volume| Some((volume.project()?.clone(), Usage::of_volume(volume)));
+    shift(state, old.and_then(uses), new.and_then(uses));
 }
 
 /// Counts an operation that began, or ended.

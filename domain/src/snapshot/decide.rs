@@ -13,9 +13,11 @@ use crate::{
     limit,
     name::Name,
     operation::{self, Kind, Operation, Status},
+    project,
     rejected::{Reason, Rejected},
     table::Resource,
     vm::{self, Failover, Layer, Rollback, Vm},
+    volume::Volume,
 };
 
 /// Decides about snapshots.
@@ -109,7 +111,11 @@ fn roll_back(
 impl Snapshot {
     /// One that is to be taken with the next change of the VM's disks.
     fn of(draft: &Draft, vm: &Vm, name: Name, layer: Layer) -> Snapshot {
+        let state = draft.state();
+        let stays = |row: &&Arc<Volume>| row.attached.is_some_and(|it| it.leaves.is_none());
+        let volumes = state.volumes_of(vm.id).filter(stays).filter(|_| state.speaks(6));
         Snapshot {
+            volumes: volumes.map(|row| (row.id, row.name.clone())).collect(),
             vm: vm.id,
             project: vm.project.clone(),
             name,
@@ -148,7 +154,8 @@ fn reworkable(draft: &Draft, id: VmId) -> Result<Vm, Rejected> {
 
 fn room(draft: &Draft, vm: &Vm) -> Result<(), Rejected> {
     let state = draft.state();
-    draft.room_for("snapshots", state.snapshots.len(), limit::SNAPSHOTS_MAX)?;
+    let project = state.speaks(6).then_some(&vm.project);
+    project::room_for::<Snapshot>(draft, project, "snapshots", limit::SNAPSHOTS_MAX)?;
     if state.snapshots_of(vm.id).count() < limit::SNAPSHOTS_OF_VM_MAX {
         return Ok(());
     }

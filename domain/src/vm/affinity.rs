@@ -4,6 +4,8 @@
 //! one each host is a domain of its own. To be apart goes both ways: a VM does not come to where one is that
 //! is to be apart from it.
 
+use std::collections::BTreeMap;
+
 use serde::{Deserialize, Serialize};
 
 use super::Vm;
@@ -108,6 +110,8 @@ pub struct Affinity {
     away: Vec<(Domain, Name)>,
     /// Domains of which one must be its; any, when there is no list.
     near: Option<Vec<(Domain, Name)>>,
+    /// See [`Affinity::cost`].
+    cost: usize,
 }
 
 impl Affinity {
@@ -115,38 +119,35 @@ impl Affinity {
     /// plan has placed.
     #[must_use]
     pub fn of(state: &State, vm: &Vm, planned: &[(VmId, HostId)]) -> Affinity {
-        let rules = &vm.spec.placement;
-        let mut affinity = Affinity::default();
-        if vm.spec.labels.is_empty() && !rules.has_neighbours() {
-            return affinity;
-        }
-        let others = state.vms_with_neighbours(&vm.project).filter(|other| other.id != vm.id);
-        for other in others {
-            let rules = &other.spec.placement;
-            if matches(&rules.apart_from, vm) {
-                let at = domains(state, other, rules.domain.as_ref(), planned);
-                affinity.away.extend(at.map(|domain| (domain, other.name.clone())));
-            }
-        }
-        if !rules.has_neighbours() {
-            return affinity;
-        }
-        let mut near = Vec::new();
-        for other in state.vms_in(&vm.project).filter(|other| other.id != vm.id) {
-            let label = rules.domain.as_ref();
-            if matches(&rules.apart_from, other) {
-                let at = domains(state, other, label, planned);
-                affinity.away.extend(at.map(|domain| (domain, other.name.clone())));
-            }
-            if matches(&rules.near, other) {
-                // Where nobody can go any more nobody is waited for.
-                let at = hosts(state, other, planned).filter(|host| host.takes_instances());
-                let at = at.filter_map(|host| Domain::of(host, label));
-                near.extend(at.map(|domain| (domain, other.name.clone())));
-            }
-        }
-        affinity.near = Some(near).filter(|near| !near.is_empty());
-        affinity
+        let (rules, index) = (&vm.spec.placement, &state.vm_labels);
+        let mut cost = 0;
+        let mut locate = |ids: Vec<VmId>, selector: Option<&Labels>| {
+            cost += ids.len();
+            let others = ids.iter().filter(|id| **id != vm.id).filter_map(|id| state.vms.get(id));
+            let others = others.filter(|other| selector.is_none_or(|it| matches(it, other)));
+            locations(state, others.map(|other| (other.id, &**other)).collect(), planned)
+        };
+        let avoiding = locate(index.avoiding(&vm.project, &vm.spec.labels), None);
+        let [avoided, near] = [&rules.apart_from, &rules.near]
+            .map(|selector| locate(index.candidates(&vm.project, selector), Some(selector)));
+
+        let named = |other: &Vm, host: &Host, rules: &PlacementRules| {
+            Some((Domain::of(host, rules.domain.as_ref())?, other.name.clone()))
+        };
+        let avoiding =
+            avoiding.into_iter().map(|(other, host)| named(other, host, &other.spec.placement));
+        let avoided = avoided.into_iter().map(|(other, host)| named(other, host, rules));
+        // A VM on a host that takes no more VMs does not attract others.
+        let near = near.into_iter().filter(|(_, host)| host.takes_instances());
+        let near: Vec<_> = near.filter_map(|(other, host)| named(other, host, rules)).collect();
+        let near = Some(near).filter(|near| !near.is_empty());
+        Affinity { away: avoiding.chain(avoided).flatten().collect(), near, cost }
+    }
+
+    /// The number of VMs that were read to evaluate the rules.
+    #[must_use]
+    pub const fn cost(&self) -> usize {
+        self.cost
     }
 
     /// Whether any host will do.
@@ -183,29 +184,22 @@ fn matches(labels: &Labels, vm: &Vm) -> bool {
         && labels.iter().all(|(label, value)| vm.spec.labels.get(label) == Some(value))
 }
 
-/// The hosts on which a VM is, or is about to be.
-fn hosts<'a>(
+/// The hosts on which these VMs are or are about to be, sorted by the VMs' names.
+fn locations<'a>(
     state: &'a State,
-    vm: &Vm,
-    planned: &'a [(VmId, HostId)],
-) -> impl Iterator<Item = &'a Host> + 'a {
-    let id = vm.id;
-    let instances = [state.instance_of(id), state.spare_of(id)];
-    let instances =
-        instances.into_iter().flatten().filter(|instance| instance.role != Role::Retiring);
-    let planned = planned.iter().filter(move |(planned, _)| *planned == id).map(|(_, host)| *host);
-    let hosts = instances.map(|instance| instance.host).chain(planned);
-    hosts.filter_map(|host| state.hosts.get(&host).map(|host| &**host))
-}
-
-/// The domains in which a VM is, or is about to be.
-fn domains<'a>(
-    state: &'a State,
-    vm: &Vm,
-    label: Option<&'a LabelKey>,
-    planned: &'a [(VmId, HostId)],
-) -> impl Iterator<Item = Domain> + 'a {
-    hosts(state, vm, planned).filter_map(move |host| Domain::of(host, label))
+    vms: BTreeMap<VmId, &'a Vm>,
+    planned: &[(VmId, HostId)],
+) -> Vec<(&'a Vm, &'a Host)> {
+    if vms.is_empty() {
+        return Vec::new();
+    }
+    let instances = vms.keys().flat_map(|vm| [state.instance_of(*vm), state.spare_of(*vm)]);
+    let instances = instances.flatten().filter(|instance| instance.role != Role::Retiring);
+    let placed = instances.map(|instance| (instance.vm, instance.host));
+    let rows = |(vm, host)| Some((*vms.get(&vm)?, &**state.hosts.get(&host)?));
+    let mut found: Vec<_> = placed.chain(planned.iter().copied()).filter_map(rows).collect();
+    found.sort_by_key(|(vm, _)| &vm.name);
+    found
 }
 
 /// Why a host's labels are not those that a VM wants, worded to follow a count of hosts.
@@ -214,16 +208,4 @@ pub fn missing_label(rules: &PlacementRules, host: &Host) -> Option<String> {
     let wanted = rules.host_labels.iter();
     let mut missing = wanted.filter(|(label, value)| host.labels.get(*label) != Some(*value));
     missing.next().map(|(label, value)| format!("without label {label}={value}"))
-}
-
-impl State {
-    /// The VMs of a project whose rules speak of others.
-    fn vms_with_neighbours(&self, project: &Name) -> impl Iterator<Item = &std::sync::Arc<Vm>> {
-        use newtype_uuid::GenericUuid;
-        let from = (project.clone(), VmId::from_untyped_uuid(uuid::Uuid::nil()));
-        self.neighbours
-            .range(from..)
-            .take_while(move |(of, _)| of == project)
-            .filter_map(|(_, id)| self.vms.get(id))
-    }
 }

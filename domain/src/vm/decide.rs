@@ -99,7 +99,7 @@ fn make(
         let message = format!("VM {name} exists already in project {project}; choose another name");
         return Err(Rejected::new(Reason::NameTaken, message));
     }
-    draft.room_for("VMs", state.vms.len(), limit::VMS_MAX)?;
+    project::room_for::<Vm>(draft, state.speaks(6).then_some(&project), "VMs", limit::VMS_MAX)?;
     if !start && spec.rent.as_ref().is_some_and(|rent| rent.spot) {
         let message = "is there, and a spot machine cannot be stopped; have the VM start at once";
         return Rejected::unless_empty(vec![Violation::new("spec.rent.spot", message)]);
@@ -260,6 +260,12 @@ pub(crate) fn delete(
     operation: OperationId,
 ) -> Result<(), Rejected> {
     let vm = existing(draft, id, etag)?;
+    may_delete(draft.state(), &vm)?;
+    wish(draft, vm, operation, Kind::Delete, |vm| vm.deleting = true)
+}
+
+/// Refuses if the VM is protected or is being cloned. Everything that deletes a VM calls it.
+pub(super) fn may_delete(state: &State, vm: &Vm) -> Result<(), Rejected> {
     if vm.spec.deletion_protection {
         let message = format!(
             "VM {} is protected; update it with `--deletion-protection false` first",
@@ -267,12 +273,12 @@ pub(crate) fn delete(
         );
         return Err(Rejected::new(Reason::DeletionProtected, message));
     }
-    if let Some(clone) = draft.state().clone_of(id, None) {
+    if let Some(clone) = state.clone_of(vm.id, None) {
         let message =
             format!("VM {} is still being cloned from VM {}; try again later", clone.name, vm.name);
         return Err(Rejected::new(Reason::VmBusy, message));
     }
-    wish(draft, vm, operation, Kind::Delete, |vm| vm.deleting = true)
+    Ok(())
 }
 
 /// Changes what is wanted of a VM, as a new operation.

@@ -303,6 +303,19 @@ pub(crate) fn settle(draft: &mut Draft, id: VmId) {
     }
 }
 
+/// Completes the detaching of volumes from a VM whose instance has failed and has no guest. Its driver cannot finish the
+/// change, for example because another disk is missing.
+pub(crate) fn release_volumes(draft: &mut Draft, id: VmId) {
+    let state = draft.state();
+    let Some(vm) = state.vms.get(&id).filter(|_| !state.may_write_elsewhere(id)) else { return };
+    let operation = vm.operation.and_then(|operation| state.operations.get(&operation));
+    let detach = operation.filter(|it| it.kind == Kind::Detach).map(|it| it.id);
+    volume::settle(draft, id, 0, vm.changes);
+    if let Some(operation) = detach {
+        operation::end(draft, operation, Status::Done, String::new());
+    }
+}
+
 /// A guest has its disks and cards as they are wanted, whatever else it was started with. Disks that have gone to a pool
 /// take nothing of the host any more.
 fn note_size(draft: &mut Draft, vm: &Vm, instance: &Instance) {

@@ -94,7 +94,11 @@ pub(crate) fn relocate(draft: &mut Draft, id: VmId, operation: OperationId) {
     // A guest that ended with its host, as often as that may be, did not crash.
     let restarts = vm.restarts.forgiven();
     // What is made anew is the first of its kind again.
-    let copies = if keeps { Copies::default() } else { vm.copies.clone() };
+    let copies = match keeps {
+        true if draft.state().speaks(6) => vm.copies.recreated(),
+        true => Copies::default(),
+        false => vm.copies.clone(),
+    };
     // One that is under way goes on with the new instance.
     if vm.operation.is_some() {
         if restarts != vm.restarts || copies != vm.copies {

@@ -105,10 +105,7 @@ pub(crate) fn clear(draft: &mut Draft, id: VmId, last: Option<HostId>) {
 
 /// Hosts have come or gone, or pools have: disks are removed elsewhere that could not be removed.
 pub(crate) fn clear_all(draft: &mut Draft) {
-    let state = draft.state();
-    let waits = |vm: &&std::sync::Arc<Vm>| vm.deleting && vm.pool.is_some();
-    let waiting: Vec<_> = state.vms.values().filter(waits).map(|vm| vm.id).collect();
-    for vm in waiting {
+    for vm in draft.state().deleting_in_pools.clone() {
         let instance =
             draft.state().instance_of(vm).filter(|instance| instance.id == clearing_instance(vm));
         let host = instance.and_then(|instance| draft.state().hosts.get(&instance.host));

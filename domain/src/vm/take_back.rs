@@ -1,11 +1,23 @@
 //! Taking back what an operation wanted of its VM, since somebody cancelled or abandoned it.
 
-use super::{Desired, Vm};
+use std::sync::Arc;
+
+use super::{Desired, Vm, decide::may_delete};
 use crate::{
-    Draft, limit,
+    Draft, State, limit,
     operation::{Kind, Operation, Status},
+    rejected::Rejected,
     setting::Key,
 };
+
+/// Refuses to cancel or abandon the creation of a VM that must not be deleted.
+pub(crate) fn may_take_back(state: &State, operation: &Operation) -> Result<(), Rejected> {
+    let deletes = |vm: &&Arc<Vm>| operation.kind == Kind::Create && !vm.is_taken_over();
+    match operation.vm().and_then(|vm| state.vms.get(&vm)).filter(deletes) {
+        Some(vm) if state.speaks(6) => may_delete(state, vm),
+        Some(_) | None => Ok(()),
+    }
+}
 
 /// What was wanted of the VM before its operation is wanted again.
 pub(crate) fn take_back(draft: &mut Draft, operation: &Operation) {

@@ -2,10 +2,10 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{Copied, Whose, decide};
+use super::{Copied, Files, Whose, decide};
 use crate::{
-    Draft, Revision, State,
-    id::{OperationId, VmId, VolumeId},
+    Draft, Fence, Revision, State,
+    id::{HostId, OperationId, VmId, VolumeId},
     name::Name,
     noun::NounCommand,
     principal::{Access, Role},
@@ -85,14 +85,25 @@ pub enum VolumeCommand {
         /// How far it is.
         copied: Copied,
     },
-    /// Hosts have removed these copies.
+    /// Hosts have removed these copies. [`VolumeCommand::FilesRemoved`] replaces it from protocol 6 on.
     Removed(Vec<(Whose, u64)>),
+    /// A host has removed these files. Since protocol 6.
+    FilesRemoved {
+        /// The host.
+        host: HostId,
+        /// The host's fence: a report under an older one is refused.
+        fence: Fence,
+        /// The files: on that host, or in the pools that they name.
+        files: Vec<Files>,
+    },
 }
 
 impl NounCommand for VolumeCommand {
     fn access(&self) -> Access {
         match self {
-            VolumeCommand::Copied { .. } | VolumeCommand::Removed(_) => Access::Node,
+            VolumeCommand::Copied { .. }
+            | VolumeCommand::Removed(_)
+            | VolumeCommand::FilesRemoved { .. } => Access::Node,
             VolumeCommand::Create { .. }
             | VolumeCommand::Update { .. }
             | VolumeCommand::Delete { .. }
@@ -113,7 +124,9 @@ impl NounCommand for VolumeCommand {
                 let row = state.volumes.get(volume);
                 About::object("volume", volume, row.and_then(|row| row.project()))
             }
-            VolumeCommand::Copied { .. } | VolumeCommand::Removed(_) => About::Cluster,
+            VolumeCommand::Copied { .. }
+            | VolumeCommand::Removed(_)
+            | VolumeCommand::FilesRemoved { .. } => About::Cluster,
         }
     }
 
@@ -126,12 +139,13 @@ impl NounCommand for VolumeCommand {
             | VolumeCommand::Detach { .. }
             | VolumeCommand::Move { .. }
             | VolumeCommand::Copied { .. }
-            | VolumeCommand::Removed(_) => false,
+            | VolumeCommand::Removed(_)
+            | VolumeCommand::FilesRemoved { .. } => false,
         }
     }
 
     fn protocol(&self) -> u32 {
-        5
+        if matches!(self, VolumeCommand::FilesRemoved { .. }) { 6 } else { 5 }
     }
 
     fn decide(self, draft: &mut Draft) -> Result<(), Rejected> {

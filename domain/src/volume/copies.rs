@@ -132,6 +132,12 @@ impl Copies {
         Copies { moving, left, ..self.clone() }
     }
 
+    /// The copies after the disks were recreated from their image. Those in pools are still to be removed.
+    pub(crate) fn recreated(&self) -> Copies {
+        let left = self.left.iter().filter(|home| matches!(home.place, Place::Pool(_)));
+        Copies { left: left.cloned().collect(), ..Copies::default() }
+    }
+
     /// Whether they go to a host, from a pool.
     pub(crate) fn come_to_host(&self) -> bool {
         self.moving.as_ref().is_some_and(|moving| matches!(moving.to.place, Place::Host(_)))

@@ -2,12 +2,15 @@
 
 use std::sync::Arc;
 
-use super::{Attachment, Copies, Home, Place, Volume, VolumeCommand, Whose, relocate};
+use super::{
+    Attachment, Copies, Place, Volume, VolumeCommand, Whose, relocate,
+    removal::{copy_removed, files_removed, remove},
+};
 use crate::{
     Draft, Revision, State,
     follow::Consequence,
     host::{Capability, Host},
-    id::{HostId, OperationId, VmId, VolumeId},
+    id::{OperationId, VmId, VolumeId},
     limit,
     name::Name,
     operation::{self, Kind},
@@ -31,8 +34,10 @@ pub(super) fn decide(draft: &mut Draft, command: VolumeCommand) -> Result<(), Re
                 copies: Copies::default(),
                 made: false,
                 attached: None,
+                previous: None,
                 goes_with_vm,
                 deleting: false,
+                project_deleted: false,
                 created_wall_ms: draft.wall_ms(),
                 revision: Revision::ZERO,
             };
@@ -55,13 +60,11 @@ pub(super) fn decide(draft: &mut Draft, command: VolumeCommand) -> Result<(), Re
             Ok(())
         }
         VolumeCommand::Removed(copies) => {
-            for (of, copy) in copies {
-                match of {
-                    Whose::Volume(volume) => removed(draft, volume, |home| home.copy == copy),
-                    Whose::Vm(vm) => draft.then(Consequence::CopyRemoved(vm, copy)),
-                }
-            }
+            copies.into_iter().for_each(|(of, copy)| copy_removed(draft, of, copy, None));
             Ok(())
+        }
+        VolumeCommand::FilesRemoved { host, fence, files } => {
+            files_removed(draft, host, fence, files)
         }
     }
 }
@@ -85,9 +88,7 @@ fn create(draft: &mut Draft, volume: Volume) -> Result<(), Rejected> {
             format!("volume {name} exists already in project {project}; choose another name");
         return Err(Rejected::new(Reason::NameTaken, message));
     }
-    draft.room_for("volumes", state.volumes.len(), limit::VOLUMES_MAX)?;
-    let rows = state.volumes_in(&volume.project);
-    project::room_in_share(draft, &volume.project, "volumes", rows, limit::VOLUMES_MAX)?;
+    project::room_for::<Volume>(draft, Some(&volume.project), "volumes", limit::VOLUMES_MAX)?;
     project::room_for_volume(state, &volume)?;
     if let Some(pool) = &volume.pool {
         pool::expect_room(state, pool, None, volume.size_mib.into())?;
@@ -175,42 +176,6 @@ fn delete(draft: &mut Draft, id: VolumeId, etag: Option<Revision>) -> Result<(),
     Ok(())
 }
 
-/// Has a host remove a volume. One that was never made is gone at once.
-fn remove(draft: &mut Draft, volume: &Volume) {
-    match volume.place {
-        None => draft.delete::<Volume>(volume.id),
-        Some(_) => {
-            let copies = volume.copies.without_move();
-            draft.put(Volume { deleting: true, attached: None, copies, ..Volume::clone(volume) });
-        }
-    }
-}
-
-/// Copies of a volume are gone that were to be removed; and the volume with the last, if it is to be deleted.
-fn removed(draft: &mut Draft, id: VolumeId, is_gone: impl Fn(&Home) -> bool) {
-    let Some(old) = draft.state().volumes.get(&id).cloned() else { return };
-    let mut new = Volume { copies: old.copies.after_removal(&is_gone), ..Volume::clone(&old) };
-    if old.deleting && old.home().is_none_or(|home| is_gone(&home)) {
-        new.place = None;
-        if new.copies.left.is_empty() {
-            return draft.delete::<Volume>(id);
-        }
-    }
-    if new != *old {
-        draft.put(new);
-    }
-}
-
-/// A host was removed that had no volumes left but those that were to go. What was coming to it stays where it was.
-pub(crate) fn host_gone(draft: &mut Draft, host: HostId) {
-    for of in draft.state().going.clone() {
-        match of {
-            Whose::Volume(id) => removed(draft, id, |home| home.place == Place::Host(host)),
-            Whose::Vm(id) => vm::copy_removed(draft, id, |home| home.place == Place::Host(host)),
-        }
-    }
-}
-
 fn attach(
     draft: &mut Draft,
     id: VolumeId,
@@ -236,7 +201,8 @@ fn attach(
         Rejected::new(Reason::VmState, message)
     })?;
     host.expect(Capability::Disks)?;
-    if state.volumes_of(vm.id).count() >= limit::VOLUMES_OF_VM_MAX {
+    let current = old.attached.filter(|_| state.speaks(6));
+    if current.is_none() && state.volumes_of(vm.id).count() >= limit::VOLUMES_OF_VM_MAX {
         let message = format!(
             "VM {} has {} volumes, which is the limit; detach one first",
             vm.name,
@@ -245,9 +211,12 @@ fn attach(
         return Err(Rejected::new(Reason::LimitReached, message));
     }
     let place = Some(place(&old, &vm, &host)?);
-    let (since, change) = (Layer::begun(draft.revision()), vm.changes + 1);
+    // The host merges layers that are older than `since`. Those of this VM's snapshots must stay.
+    let before = current.or(old.previous).filter(|before| before.vm == vm.id);
+    let since = before.map_or(Layer::begun(draft.revision()), |before| before.since);
+    let change = current.map_or(vm.changes + 1, |current| current.change);
     let attached = Some(Attachment { vm: vm.id, since, change, leaves: None });
-    let new = Volume { place, attached, ..Volume::clone(&old) };
+    let new = Volume { place, attached, previous: None, ..Volume::clone(&old) };
     fits(state, &host, &old, &new)?;
     let opened = operation::open(draft, operation, Kind::Attach, &vm)?;
     draft.put(new);
@@ -357,8 +326,9 @@ pub(crate) fn settle(draft: &mut Draft, vm: VmId, made: u32, left: u32) {
         let has_left = attached.leaves.is_some_and(|change| change <= left);
         let made = row.made || attached.change <= made;
         if has_left || made != row.made {
+            let previous = (has_left && draft.state().speaks(6)).then_some(attached);
             let attached = (!has_left).then_some(attached);
-            draft.put(Volume { made, attached, ..Volume::clone(&row) });
+            draft.put(Volume { made, attached, previous, ..Volume::clone(&row) });
         }
     }
 }
@@ -367,7 +337,9 @@ pub(crate) fn settle(draft: &mut Draft, vm: VmId, made: u32, left: u32) {
 pub(crate) fn vm_gone(draft: &mut Draft, vm: VmId) {
     let volumes: Vec<_> = draft.state().volumes_of(vm).cloned().collect();
     for row in volumes {
-        if row.goes_with_vm {
+        // A user who detaches a volume wants to keep it.
+        let is_leaving = row.attached.is_some_and(|attached| attached.leaves.is_some());
+        if row.goes_with_vm && !(is_leaving && draft.state().speaks(6)) {
             remove(draft, &row);
         } else {
             draft.put(Volume { attached: None, ..Volume::clone(&row) });

@@ -58,6 +58,12 @@ impl Home {
         Files { of, copy: self.copy, pool }
     }
 
+    /// Whether it has this number, and is in this place if one is given. The number alone can repeat: rebuilt disks are
+    /// copy 0 again.
+    pub(crate) fn is(&self, copy: u64, place: Option<Place>) -> bool {
+        self.copy == copy && place.is_none_or(|place| place == self.place)
+    }
+
     /// Whether a host finds it: drivers look for a pool by its name, and then for its identity.
     pub(crate) fn is_seen_by(&self, host: &Host) -> bool {
         match self.place {
@@ -99,34 +105,19 @@ pub struct Errand {
     pub pivots: bool,
 }
 
-/// Somebody's files of which hosts have something to do.
+/// The files of a volume or a VM that are being moved.
 struct Going<'a> {
-    of: Whose,
     home: Option<Home>,
     copies: &'a Copies,
     made: bool,
     vm: Option<VmId>,
     since: Fence,
-    deleting: bool,
-}
-
-impl Going<'_> {
-    /// The copies that are to be removed.
-    fn doomed(self) -> Vec<(Whose, Home)> {
-        let own = self.home.iter().filter(|_| self.deleting);
-        self.copies.left.iter().chain(own).map(|home| (self.of, home.clone())).collect()
-    }
 }
 
 impl Volume {
     /// Where the copy lies that counts, once a VM has had it.
     pub(crate) fn home(&self) -> Option<Home> {
         Some(Home { place: self.place?, pool: self.pool.clone(), copy: self.copies.counts })
-    }
-
-    /// Whether hosts have something to do with its files.
-    pub(super) fn has_errands(&self) -> bool {
-        self.deleting || self.copies.has_errands()
     }
 }
 
@@ -144,36 +135,41 @@ impl State {
                 let row = self.volumes.get(&id)?;
                 let vm = row.attached.map(|attached| attached.vm);
                 let (home, copies, since) = (row.home(), &row.copies, row.revision);
-                Going { of, home, copies, made: row.made, vm, since, deleting: row.deleting }
+                Going { home, copies, made: row.made, vm, since }
             }
             Whose::Vm(id) => {
                 let row = self.vms.get(&id)?;
                 let (home, copies, since) = (self.home_of(row), &row.copies, row.revision);
-                Going { of, home, copies, made: true, vm: Some(id), since, deleting: false }
+                Going { home, copies, made: true, vm: Some(id), since }
             }
         })
     }
 
     /// The copies that `host` is to remove: those that lie on it, and of those in pools its share.
     pub fn files_to_remove(&self, host: HostId) -> impl Iterator<Item = Files> {
-        let doomed = self.going.iter().filter_map(|of| self.going(*of)).flat_map(Going::doomed);
-        let ours = doomed.filter(move |(_, home)| self.remover_of(home) == Some(host));
-        ours.map(|(of, home)| home.files(of)).take(limit::BATCH_MAX)
+        let local = self.file_work.removals_in(Place::Host(host), None);
+        let local = local.map(|(of, copy)| Files { of, copy, pool: None });
+        let pools = self.hosts.get(&host).into_iter().flat_map(|row| row.pools());
+        let pooled = pools.flat_map(move |(name, id)| {
+            let removals = || self.file_work.removals_in(Place::Pool(*id), Some(name.clone()));
+            let is_ours = removals().next().is_some() && self.remover_in(name, *id) == Some(host);
+            let ours = is_ours.then(removals).into_iter().flatten();
+            ours.map(|(of, copy)| Files { of, copy, pool: Some((name.clone(), *id)) })
+        });
+        local.chain(pooled).take(limit::BATCH_MAX)
     }
 
-    fn remover_of(&self, home: &Home) -> Option<HostId> {
-        if let Place::Host(host) = home.place {
-            return Some(host);
-        }
-        let mut hosts = self.hosts.values();
-        hosts.find(|host| host.is_reachable() && home.is_seen_by(host)).map(|host| host.id)
+    /// The host that removes files from a pool: the first reachable one that has the pool.
+    fn remover_in(&self, name: &Name, pool: PoolId) -> Option<HostId> {
+        let mut hosts = self.hosts.values().filter(|host| host.is_reachable());
+        hosts.find(|host| host.pools().get(name) == Some(&pool)).map(|host| host.id)
     }
 
     /// What `host` is to copy now. What a VM has is copied by the VM's host, once nothing else is to be done there to its
     /// disks.
     pub fn files_to_copy(&self, host: HostId) -> impl Iterator<Item = Errand> {
-        let errands = self.going.iter().filter_map(move |of| {
-            let going = self.going(*of)?;
+        let errands = self.file_work.moves().filter_map(move |of| {
+            let going = self.going(of)?;
             let (from, moving) = (going.home.as_ref()?, going.copies.moving.as_ref()?);
             let (carrier, fence) = match going.vm {
                 None => (self.copier(from, moving)?, going.since),
@@ -184,8 +180,8 @@ impl State {
                 }
             };
             (carrier == host).then(|| Errand {
-                from: from.files(*of),
-                to: moving.to.files(*of),
+                from: from.files(of),
+                to: moving.to.files(of),
                 made: going.made,
                 fence,
                 vm: going.vm,

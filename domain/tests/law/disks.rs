@@ -27,7 +27,7 @@ pub fn create(world: &mut World, n: u128, spec: VmSpec) {
     world.admin(Command::Vm(create)).unwrap();
 }
 
-fn place(world: &mut World, vm: VmId, host: u128) {
+pub fn place(world: &mut World, vm: VmId, host: u128) {
     let place = Place { vm, instance: id(300 + u128::from(world.state.index)), host: id(host) };
     world.node(Command::Instance(InstanceCommand::Place(vec![place]))).unwrap();
 }

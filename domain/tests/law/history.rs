@@ -79,3 +79,20 @@ fn invariants_hold_whatever_happens() {
     }
     println!("{accepted:#?}");
 }
+
+#[test]
+fn nothing_hangs_once_all_faults_are_healed() {
+    let (seeds, steps) = (number("HISTORY_SEEDS", 24), number("HISTORY_STEPS", 300));
+    for seed in 0..seeds {
+        let mut cluster = RandomCluster::with_all_commands(seed, PROTOCOL_VERSION);
+        for step in 1..=steps {
+            if seed % 4 == 0 && step == steps / 2 {
+                cluster.restore();
+            }
+            cluster.step();
+        }
+        cluster.recover();
+        let unfinished = cluster.unfinished();
+        assert!(unfinished.is_empty(), "seed {seed}:\n{}", unfinished.join("\n"));
+    }
+}

@@ -3,6 +3,7 @@
 #![allow(clippy::wildcard_enum_match_arm, reason = "tests pick the variants they are about")]
 
 mod adopt;
+mod affinity;
 mod alert;
 mod away;
 mod batch;
@@ -30,8 +31,10 @@ mod quota;
 mod random_cluster;
 mod relocate;
 mod rental;
+mod restore;
 mod sample;
 mod session;
+mod shares;
 mod sick;
 mod sign_in;
 mod spot;
@@ -40,4 +43,5 @@ mod tenants;
 mod transcript;
 mod twin;
 mod untold;
+mod volumes;
 mod world;

@@ -60,6 +60,7 @@ type Next = (&'static str, Option<Command>);
 const NOTHING: Next = ("tick", None);
 
 /// An entry, and the hash of the history up to it.
+#[allow(dead_code, reason = "upgrade-tests reads all fields")]
 pub struct Entry {
     pub index: u64,
     pub envelope: Envelope,

@@ -13,7 +13,7 @@ use novacron_domain::{
     host::{Capability, Fencing, HostCommand, Room, Schedule, Space},
     id::Digest,
     image::ImageCommand,
-    instance::{Ended, Failure, InstanceCommand, Observed, Place, Reached, Report},
+    instance::{Ended, Failure, Found, InstanceCommand, Observed, Place, Reached, Report},
     issuer::{Issuer, IssuerCommand},
     lock::LockCommand,
     member::{MemberCommand, Who},
@@ -32,7 +32,7 @@ use novacron_domain::{
     snapshot::SnapshotCommand,
     token::TokenCommand,
     vm::{Action, Adoption, Cpus, Desired, Disk, Mac, Network, Nic, SpecPatch, VmCommand},
-    volume::{Copied, VolumeCommand, Whose},
+    volume::{Copied, Files, VolumeCommand, Whose},
 };
 
 use crate::world::{account, founding, grant, health, id, image, join, name, spec};
@@ -278,10 +278,11 @@ fn images() -> [ImageCommand; 3] {
     ]
 }
 
-fn volume() -> [VolumeCommand; 8] {
+fn volume() -> [VolumeCommand; 9] {
     let (volume, vm, operation) = (id(8), id(2), id(3));
     let (project, pool, etag) = (name("default"), Some(name("ceph")), Some(fence()));
     let (size_mib, goes_with_vm) = (9, true);
+    let files = Files { of: Whose::Vm(vm), copy: 7, pool: Some((name("fast"), id(7))) };
     let (name, to) = (name("data"), name("fast"));
     [
         VolumeCommand::Create { volume, project, name, size_mib, pool, goes_with_vm },
@@ -296,6 +297,7 @@ fn volume() -> [VolumeCommand; 8] {
             copied: Copied::Failed("full".into()),
         },
         VolumeCommand::Removed(vec![(Whose::Vm(vm), 7)]),
+        VolumeCommand::FilesRemoved { host: id(1), fence: fence(), files: vec![files] },
     ]
 }
 
@@ -367,7 +369,7 @@ fn vm() -> [VmCommand; 14] {
     ]
 }
 
-fn instance() -> [InstanceCommand; 6] {
+fn instance() -> [InstanceCommand; 7] {
     let (vm, instance) = (id(2), id(4));
     let place = Place { vm, instance, host: id(1) };
     let report = Report {
@@ -385,6 +387,14 @@ fn instance() -> [InstanceCommand; 6] {
         InstanceCommand::Evacuate(vec![(vm, id(3))]),
         InstanceCommand::Report(vec![report]),
         InstanceCommand::Reached(vec![Reached { instance, fence: fence(), addresses }]),
+        InstanceCommand::Found(vec![Found {
+            vm,
+            instance,
+            host: id(1),
+            fence: fence(),
+            observed: Observed::Running,
+            starts: 1,
+        }]),
     ]
 }
 

@@ -17,7 +17,8 @@ use crate::{
     world::{World, grant, id, name, renting, spec},
 };
 
-fn restored(mut world: World) -> World {
+/// The cluster after a restore from a backup of now, with all hosts back.
+pub fn restored(mut world: World) -> World {
     let anew = Anew {
         node: (*world.state.nodes[&1]).clone(),
         epoch: 2,

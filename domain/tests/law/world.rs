@@ -2,23 +2,25 @@
 
 use newtype_uuid::{GenericUuid, TypedUuid, TypedUuidKind};
 use novacron_domain::{
-    Applied, Revision, State,
+    Applied, Applier, Revision, State,
     cluster::{Cluster, ClusterCommand, Founding, Mark, PROTOCOL_VERSION},
     credential::CredentialCommand,
     envelope::{Command, Envelope, Outcome, Request},
+    event::Change,
     host::{Capacity, Grant, Host, HostCommand, Kind, Zone},
     id::{Digest, RequestId},
     image::{File, ImageCommand, Part},
     invariant,
     name::Name,
     node::{Health, Join},
-    principal::{Principal, Role},
+    principal::{Access, Principal, Role},
     project::{Offers, ProjectCommand},
     provider::{NewZone, ProviderCommand},
     region::Offer,
     rejected::Rejected,
     rental::{Allowance, Rent, Spend},
     sealed::Sealed,
+    state::{Loader, Record},
     vm::VmSpec,
 };
 use uuid::Uuid;
@@ -275,4 +277,28 @@ impl World {
 
 fn id_admin() -> novacron_domain::id::CredentialId {
     id(1)
+}
+
+/// The state with these rows added, as if it were loaded from a snapshot.
+pub fn with_rows(state: &State, rows: impl IntoIterator<Item = Change>) -> State {
+    let mut loader = Loader::default();
+    let records = state.records().chain(rows.into_iter().map(Record::Row));
+    records.for_each(|record| loader.push(record).unwrap());
+    loader.finish().unwrap()
+}
+
+/// Applies a command without checking the invariants, which takes long in a large state. Nodes send their commands, and
+/// this credential sends the others.
+pub fn apply_as(
+    applier: &mut Applier,
+    credential: u128,
+    command: Command,
+) -> Result<Outcome, Rejected> {
+    let principal = match command.access() {
+        Access::Node => Principal::Node(1),
+        Access::Role(_) | Access::Token | Access::Founding => Principal::Credential(id(credential)),
+    };
+    let (index, at_ms) = (applier.state().index + 1, applier.state().now_ms);
+    let (wall_ms, request, trace) = (1_700_000_000_000 + at_ms, None, None);
+    applier.apply(index, Envelope { at_ms, wall_ms, principal, request, trace, command })
 }

@@ -28,6 +28,13 @@ impl Inner {
     fn reconfigure(&self, order: &Order) -> Result<(), DriverError> {
         let conflict = |message: &str| Err(DriverError::new(ErrorKind::Conflict, message));
         let mut record = self.records.claim(order.vm, order.fence)?;
+        // A detached volume may go to another VM although this call fails. Its layers must not be merged for this VM then.
+        if record.stacks.take().is_some() {
+            self.records.write(order.vm, &record)?;
+        }
+        if self.find(order.vm)?.is_none() {
+            self.stop_merging(order.vm)?;
+        }
         let domain = self.existing(order.vm)?;
         match self.inspect(order.vm, &mut record)? {
             seen @ (Observed::Running | Observed::Paused) => {

@@ -3,11 +3,11 @@
 use std::time::{Duration, Instant};
 
 use client::v1;
-use novacron_lab::{Cluster, ClusterOptions, Hosts};
+use novacron_lab::{Cluster, ClusterOptions, Fencing, Hosts, InjectedBug};
 
 use crate::{
     harness::{await_phase, create, get, guest, options, spec, start},
-    traveller::{PATIENCE, possible},
+    traveller::{PATIENCE, possible, real_cluster},
 };
 
 /// Asks with a command until the answer has `words` in it.
@@ -39,6 +39,8 @@ async fn guests_outlive_their_cluster() {
     let (web, db) = (get(&client, "web").await.unwrap().id, get(&client, "db").await.unwrap().id);
 
     // A disk that is not there is not made anew.
+    cluster.novacron(0, &["volume", "create", "data", "--size", "8M"]).unwrap();
+    cluster.novacron(0, &["vm", "attach", "db", "data"]).unwrap();
     cluster.novacron(0, &["vm", "stop", "db", "--force"]).unwrap();
     let disk = cluster.instance_directory(0, &db).join("disk-0.qcow2");
     let away = disk.with_extension("away");
@@ -46,6 +48,9 @@ async fn guests_outlive_their_cluster() {
     let said = cluster.novacron(0, &["vm", "start", "db"]).unwrap_err().to_string();
     assert!(said.contains("disk-0.qcow2 is missing: mount"), "{said}");
     assert!(!disk.exists());
+    // The failed VM releases its volume.
+    cluster.novacron(0, &["vm", "detach", "db", "data"]).unwrap();
+    cluster.novacron(0, &["vm", "attach", "web", "data"]).unwrap();
     std::fs::rename(&away, &disk).unwrap();
     cluster.novacron(0, &["vm", "start", "db"]).unwrap();
 
@@ -87,4 +92,48 @@ async fn guests_outlive_their_cluster() {
     cluster.kill(0).unwrap();
     let said = cluster.novacron(0, &["node", "empty-host", "h1", "--yes"]).unwrap_err().to_string();
     assert!(said.contains("are its own"), "{said}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn vms_that_were_migrated_after_the_backup_survive_a_restore() {
+    if !possible("a restore after a drain") {
+        return;
+    }
+    let mut cluster = real_cluster(Fencing::None, InjectedBug::Nothing).await;
+    let run = |cluster: &Cluster, node, line: &str| {
+        cluster.novacron(node, &line.split(' ').collect::<Vec<_>>()).unwrap()
+    };
+    for line in [
+        "host cordon h2",
+        "host cordon h3",
+        "vm create web --image tiny --memory 96 --disk 8",
+        "vm create db --image tiny --memory 96 --disk 8",
+        "host uncordon h2",
+        "cluster backup --out night.backup",
+        "host drain h1",
+        "vm stop db --force",
+    ] {
+        run(&cluster, 0, line);
+    }
+    let guests = cluster.guests(1);
+    assert_eq!(guests.len(), 1);
+
+    for node in 0..3 {
+        cluster.kill(node).unwrap();
+        run(&cluster, node, "node reset --yes");
+    }
+    run(&cluster, 0, "init --restore night.backup --access-out new.json");
+    cluster.run(0).unwrap();
+    cluster.write_access(&cluster.access_of(0, "new.json").unwrap()).unwrap();
+    for node in 1..3 {
+        let join = run(&cluster, 0, &format!("token create --node n{}", node + 1));
+        run(&cluster, node, join.trim().strip_prefix("novacron ").unwrap());
+        cluster.run(node).unwrap();
+    }
+    // The backup wants both running. `db` starts when all hosts have been back for 30 s.
+    let list = ["vm", "list", "-o", "csv", "--columns", "name,phase,host"];
+    await_answer(&cluster, &list, "db,running,h2\nweb,running,h2").await;
+    assert!(cluster.guests(1).contains(&guests[0]), "the guest of web was ended");
+    assert_eq!([0, 1, 2].map(|node| cluster.guests(node).len()), [0, 2, 0]);
+    assert_eq!(run(&cluster, 0, "host orphans h2 -o json").trim(), "[]");
 }

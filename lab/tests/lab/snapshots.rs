@@ -65,3 +65,40 @@ async fn a_vm_that_was_broken_from_inside_is_brought_back() {
     await_phase(&client, "db", "running", PATIENCE).await;
     boots(2).await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_rollback_restores_a_volume_that_was_attached_again() {
+    if !possible("a rollback of a volume") {
+        return;
+    }
+    let cluster = cluster_of(1, Hosts::Real).await;
+    let run = |line: &str| cluster.novacron(0, &line.split(' ').collect::<Vec<_>>()).unwrap();
+    // Repeats a command in the guest until it prints what is expected.
+    let shell = |command: &str, expected: &str| {
+        let begun = Instant::now();
+        loop {
+            let printed = type_at(&cluster, "db", &format!("{command}\n"));
+            if printed.contains(expected) {
+                return;
+            }
+            assert!(begun.elapsed() < PATIENCE, "{command}: {printed}");
+        }
+    };
+    let write = |text: &str| {
+        let command =
+            format!("test -b /dev/vda && echo {text} >/dev/vda && sync && echo {text}-$((40 + 2))");
+        shell(&command, &format!("{text}-42"));
+    };
+    guest().import(&cluster, "tiny").unwrap();
+    run("vm create db --image tiny --memory 128");
+    run("volume create data --size 8M");
+    run("vm attach db data");
+    write("ONE");
+    run("snapshot create db before");
+    write("TWO");
+    for line in ["vm attach db data", "vm detach db data", "vm attach db data"] {
+        run(line);
+    }
+    run("vm rollback db before");
+    shell("echo read-$(head -c 3 /dev/vda)", "read-ONE");
+}

@@ -1,6 +1,9 @@
 //! Snapshots.
 
-use domain::{State, snapshot::Snapshot};
+use domain::{
+    State,
+    snapshot::{Coverage, Snapshot},
+};
 
 use super::{time, vm};
 use crate::v1;
@@ -10,7 +13,20 @@ use crate::v1;
 pub fn snapshot(state: &State, snapshot: &Snapshot) -> v1::Snapshot {
     let vm = state.vms.get(&snapshot.vm);
     let left_ms = snapshot.until_ms.saturating_sub(state.now_ms);
+    let (mut volumes, mut skipped_volumes) = (Vec::new(), Vec::new());
+    for (name, coverage) in state.coverage(snapshot) {
+        let name = name.to_string();
+        match skipped(coverage) {
+            None => volumes.push(name),
+            Some((reason, message)) => {
+                let (reason, message) = (reason.to_owned(), message.to_owned());
+                skipped_volumes.push(v1::SkippedVolume { name, reason, message });
+            }
+        }
+    }
     v1::Snapshot {
+        volumes,
+        skipped_volumes,
         project: snapshot.project.to_string(),
         vm: vm.map(|vm| vm.name.to_string()).unwrap_or_default(),
         name: snapshot.name.to_string(),
@@ -21,4 +37,15 @@ pub fn snapshot(state: &State, snapshot: &Snapshot) -> v1::Snapshot {
         expires_in_seconds: if snapshot.until_ms > 0 { left_ms.div_ceil(1_000).max(1) } else { 0 },
         etag: snapshot.revision.as_u64(),
     }
+}
+
+/// Why a rollback skips a volume: the word for programs, and the message for users.
+const fn skipped(coverage: Coverage) -> Option<(&'static str, &'static str)> {
+    Some(match coverage {
+        Coverage::Restored => return None,
+        Coverage::AttachedLater => ("attached_later", "it was attached after the snapshot"),
+        Coverage::Detached => ("detached", "it is detached; attach it before the rollback"),
+        Coverage::UsedElsewhere => ("used_elsewhere", "another VM has had it since the snapshot"),
+        Coverage::Deleted => ("deleted", "it was deleted"),
+    })
 }

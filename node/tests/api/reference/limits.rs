@@ -8,7 +8,7 @@ use domain::{limit, setting::Key};
 use super::{check, path};
 
 /// Limits that no user meets: how the cluster paces itself.
-const INTERNAL: [&str; 15] = [
+const INTERNAL: [&str; 16] = [
     "ALERTS_LOOK_MS",
     "ALERT_UNTOLD_KEPT_MS",
     "CANARY_MS_MAX",
@@ -18,6 +18,7 @@ const INTERNAL: [&str; 15] = [
     "LOOK_OVER_MS",
     "NOTICE_ALERTS_MAX",
     "NOTICE_PAUSE_MS",
+    "PLAN_NEIGHBOURS_MAX",
     "PRIORITY_MAX",
     "PRIORITY_POINT_MS",
     "SNAPSHOT_RETRY_MS",
@@ -39,7 +40,7 @@ fn rows() -> Vec<(&'static str, String)> {
         ("projects", count(limit::PROJECTS_MAX)),
         ("credentials", count(limit::CREDENTIALS_MAX)),
         (
-            "images, volumes, credentials, members and locks that one project's people create",
+            "VMs, volumes, snapshots, images, credentials, members and locks that one project's users create",
             format!("{} % of each", limit::PROJECT_SHARE_PERCENT),
         ),
         ("size of a secret", size(limit::SECRET_BYTES_MAX)),
@@ -60,6 +61,8 @@ fn rows() -> Vec<(&'static str, String)> {
         ("time a request is remembered", time(limit::REQUEST_WINDOW_MS)),
         ("events kept for watches and `event list`", count(limit::EVENTS_MAX)),
         ("their size", size(limit::EVENT_BYTES_MAX)),
+        ("time that new events are kept beyond that size", time(limit::EVENT_GRACE_MS)),
+        ("their size including those", size(limit::EVENT_BURST_BYTES_MAX)),
         // Operations.
         ("unfinished operations", count(limit::OPERATIONS_OPEN_MAX)),
         ("finished operations that are kept", count(limit::OPERATIONS_KEPT_MAX)),

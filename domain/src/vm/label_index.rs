@@ -1,0 +1,99 @@
+//! An index of VMs by their labels and by their anti-affinity rules. A query reads the VMs that it concerns, not the project.
+
+use imbl::OrdSet;
+use newtype_uuid::GenericUuid;
+use smol_str::SmolStr;
+
+use super::Vm;
+use crate::{
+    id::VmId,
+    label::{LabelKey, Labels},
+    name::Name,
+    table::shift,
+};
+
+type Label = (LabelKey, SmolStr);
+
+/// The index.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct LabelIndex {
+    /// One entry for each label of a VM, by project.
+    labels: OrdSet<(Name, Label, VmId)>,
+    /// One entry for each VM with `apart_from`, by project. The labels are sorted.
+    selectors: OrdSet<(Name, Vec<Label>, VmId)>,
+}
+
+fn pairs(labels: &Labels) -> impl Iterator<Item = Label> {
+    labels.iter().map(|(key, value)| (key.clone(), SmolStr::new(value)))
+}
+
+fn first_id() -> VmId {
+    VmId::from_untyped_uuid(uuid::Uuid::nil())
+}
+
+impl LabelIndex {
+    /// Replaces the entries of a VM whose row has changed.
+    pub(crate) fn update(&mut self, old: Option<&Vm>, new: Option<&Vm>) {
+        fn indexed(vm: &Vm) -> (&Name, &Labels, &Labels) {
+            (&vm.project, &vm.spec.labels, &vm.spec.placement.apart_from)
+        }
+        if old.map(indexed) == new.map(indexed) {
+            return;
+        }
+        let labels = |vm: &Vm| -> Vec<_> {
+            pairs(&vm.spec.labels).map(|label| (vm.project.clone(), label, vm.id)).collect()
+        };
+        for entry in old.into_iter().flat_map(labels) {
+            self.labels.remove(&entry);
+        }
+        self.labels.extend(new.into_iter().flat_map(labels));
+        let selector = |vm: &Vm| {
+            let selector: Vec<Label> = pairs(&vm.spec.placement.apart_from).collect();
+            (!selector.is_empty()).then(|| (vm.project.clone(), selector, vm.id))
+        };
+        shift(&mut self.selectors, old.and_then(selector), new.and_then(selector));
+    }
+
+    /// The VMs of a project that have the rarest label of a selector. Those that match the selector are among them.
+    pub(super) fn candidates(&self, project: &Name, selector: &Labels) -> Vec<VmId> {
+        let with = |label: Label| {
+            let found = self.labels.range((project.clone(), label.clone(), first_id())..);
+            found.take_while(move |(of, it, _)| of == project && *it == label).map(|entry| entry.2)
+        };
+        // All labels advance together, so a common label is read only as far as the rarest one.
+        let mut lists: Vec<_> = pairs(selector).map(|label| (with(label), Vec::new())).collect();
+        while !lists.is_empty() {
+            for (rest, found) in &mut lists {
+                match rest.next() {
+                    Some(vm) => found.push(vm),
+                    None => return std::mem::take(found),
+                }
+            }
+        }
+        Vec::new()
+    }
+
+    /// The VMs of a project whose `apart_from` matches these labels.
+    pub(super) fn avoiding(&self, project: &Name, labels: &Labels) -> Vec<VmId> {
+        let labels: Vec<Label> = pairs(labels).collect();
+        let mut found = Vec::new();
+        // A matching selector is a subset of the labels. A subset grows only while some selector begins with it.
+        let mut subsets = vec![(Vec::new(), labels.as_slice())];
+        while let Some((subset, rest)) = subsets.pop() {
+            for (index, label) in rest.iter().enumerate() {
+                let subset = [subset.as_slice(), std::slice::from_ref(label)].concat();
+                let entries = self.selectors.range((project.clone(), subset.clone(), first_id())..);
+                let mut entries = entries
+                    .take_while(|(of, selector, _)| of == project && selector.starts_with(&subset))
+                    .peekable();
+                while let Some((_, _, vm)) = entries.next_if(|(_, it, _)| *it == subset) {
+                    found.push(*vm);
+                }
+                if entries.next().is_some() {
+                    subsets.push((subset.clone(), &rest[index + 1..]));
+                }
+            }
+        }
+        found
+    }
+}

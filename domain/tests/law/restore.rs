@@ -1,0 +1,99 @@
+//! After a restore, hosts may have VMs that came to them after the backup.
+
+use novacron_domain::{
+    envelope::Command,
+    host::HostCommand,
+    instance::{Action, Ended, Found, InstanceCommand, Observed, StrayAction},
+    limit::LOOK_OVER_MS,
+    vm::{Phase, VmSpec},
+};
+
+use crate::{
+    disks::{action, report, running, running_as},
+    twin::restored,
+    world::{World, id, spec},
+};
+
+const STOPPED: Observed = Observed::Stopped(Ended::Shutdown);
+
+/// Host 2 reports that it has VM 1.
+fn claim(world: &mut World, observed: Observed) {
+    let (host, fence) = (id(2), world.state.hosts[&id(2)].fence);
+    let found = Found { vm: id(1), instance: id(900), host, fence, observed, starts: 1 };
+    world.node(Command::Instance(InstanceCommand::Found(vec![found]))).unwrap();
+}
+
+/// Lets time pass in which these hosts renew their leases.
+fn wait(world: &mut World, hosts: &[u128], ms: u64) {
+    for _ in 0..ms.div_ceil(10_000) {
+        let rows = hosts.iter().map(|host| (id(*host), world.state.hosts[&id(*host)].fence));
+        world.node(Command::Host(HostCommand::Renew(rows.collect()))).unwrap();
+        world.tick(10_000);
+    }
+}
+
+/// What host 1, on which the backup has the VM running, has reported since the restore.
+#[derive(Clone, Copy, Debug)]
+enum OldHost {
+    Nothing,
+    Reported(Observed),
+    Lost,
+    ConfirmedDead,
+}
+
+#[test]
+fn a_stray_is_given_up_only_for_an_instance_that_was_seen() {
+    use OldHost::{ConfirmedDead, Lost, Nothing, Reported};
+    use StrayAction::{Claim, Keep, SetAside};
+    let strays = [Observed::Running, STOPPED, Observed::Ready, Observed::Arrived];
+    for (old, expected) in [
+        (Nothing, [Keep, Keep, Keep, Keep]),
+        (Reported(Observed::Absent), [Claim, Claim, Keep, Keep]),
+        (Reported(STOPPED), [Claim, Keep, Keep, SetAside]),
+        (Reported(Observed::Running), [SetAside, SetAside, SetAside, SetAside]),
+        (Lost, [Claim, Keep, Keep, Keep]),
+        (ConfirmedDead, [Claim, Claim, Keep, Keep]),
+    ] {
+        for (stray, expected) in strays.into_iter().zip(expected) {
+            let mut world = restored(running(&[(1, 1)]));
+            match old {
+                Nothing => {}
+                Reported(observed) => report(&mut world, id(1), observed, 0),
+                Lost | ConfirmedDead => wait(&mut world, &[2, 3], LOOK_OVER_MS),
+            }
+            if matches!(old, ConfirmedDead) {
+                let confirm = HostCommand::ConfirmDead { host: id(1), boot: id(1) };
+                world.admin(Command::Host(confirm)).unwrap();
+            }
+            assert_eq!(world.state.stray_action(id(1), stray), expected, "{old:?}, {stray:?}");
+            // The state machine decides the same, whatever the host proposes.
+            claim(&mut world, stray);
+            let has_moved = world.state.instance_of(id(1)).unwrap().host == id(2);
+            assert_eq!(has_moved, expected == Claim, "{old:?}, {stray:?}");
+        }
+    }
+}
+
+#[test]
+fn a_guest_that_was_migrated_after_the_backup_keeps_running() {
+    // The second VM fills host 2 as far as the backup knows.
+    let large = VmSpec { memory_mib: 1024, ..spec() };
+    let mut world = restored(running_as(&[(1, 1), (2, 2)], &large));
+    report(&mut world, id(1), Observed::Absent, 0);
+    claim(&mut world, Observed::Running);
+    report(&mut world, id(1), Observed::Running, 0);
+    wait(&mut world, &[1, 2, 3], LOOK_OVER_MS);
+    let vm = &world.state.vms[&id(1)];
+    assert_eq!(world.state.host_of(vm).unwrap().id, id(2));
+    assert_eq!((world.state.phase(vm), action(&world, 1)), (Phase::Running, Action::Rest));
+    // What host 1 still has of it is set aside.
+    assert_eq!(world.state.stray_action(id(1), STOPPED), StrayAction::SetAside);
+}
+
+#[test]
+fn without_a_restore_no_stray_replaces_an_instance() {
+    let mut world = running(&[(1, 1)]);
+    report(&mut world, id(1), Observed::Absent, 0);
+    claim(&mut world, Observed::Running);
+    assert_eq!(world.state.instance_of(id(1)).unwrap().host, id(1));
+}

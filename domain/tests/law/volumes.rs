@@ -1,0 +1,225 @@
+//! Data on volumes and disks stays, whatever is asked of them or of their VM.
+
+use novacron_domain::{
+    envelope::Command,
+    host::HostCommand,
+    instance::{Action, Failure, InstanceCommand, Observed, Report},
+    operation::{OperationCommand, Status},
+    rejected::Reason,
+    setting::{Key, SettingCommand},
+    snapshot::Coverage,
+    vm::{Failover, SpecPatch, VmCommand, VmSpec},
+    volume::{Copied, Files, VolumeCommand, Whose},
+};
+
+use crate::{
+    disks::{action, attach, create, detach, place, report, running, snapshot, volume},
+    world::{World, grant, id, name, spec},
+};
+
+/// The VM's host reports that all changes of its disks are done.
+fn finish(world: &mut World, vm: u128) {
+    let changes = world.state.vms[&id(vm)].changes;
+    report(world, id(vm), Observed::Running, changes);
+}
+
+/// The VM's host reports that an action has failed.
+fn fail(world: &mut World, vm: u128, observed: Observed, permanent: bool, message: &str) {
+    let row = world.state.instance_of(id(vm)).unwrap().clone();
+    let failure = Some(Failure { permanent, message: message.into(), refused: false });
+    let seen = Report::seen(row.id, row.fence, observed);
+    let report = Report { changes: row.changes, starts: row.starts, failure, ..seen };
+    world.node(Command::Instance(InstanceCommand::Report(vec![report]))).unwrap();
+}
+
+/// What happens to volume 1, which VM 1 and VM 2 can attach.
+#[derive(Clone, Copy, Debug)]
+enum Step {
+    Attach(u128),
+    Detach(u128),
+    /// The guest does not release it.
+    TryToDetach,
+    Snapshot,
+    Delete,
+}
+
+#[test]
+fn a_snapshot_keeps_its_volumes_or_says_why_not() {
+    use Step::{Attach, Delete, Detach, Snapshot, TryToDetach};
+    let cases: [(&[Step], Coverage); 9] = [
+        (&[Attach(1), Snapshot], Coverage::Restored),
+        (&[Attach(1), Snapshot, Attach(1)], Coverage::Restored),
+        (&[Attach(1), Snapshot, TryToDetach, Attach(1)], Coverage::Restored),
+        (&[Attach(1), Snapshot, Detach(1), Attach(1)], Coverage::Restored),
+        (&[Attach(1), Snapshot, Detach(1)], Coverage::Detached),
+        (&[Attach(1), Snapshot, Detach(1), Attach(2)], Coverage::UsedElsewhere),
+        (
+            &[Attach(1), Snapshot, Detach(1), Attach(2), Detach(2), Attach(1)],
+            Coverage::UsedElsewhere,
+        ),
+        (&[Attach(1), Snapshot, Detach(1), Delete], Coverage::Deleted),
+        (&[Snapshot, Attach(1)], Coverage::AttachedLater),
+    ];
+    for (steps, expected) in cases {
+        let mut world = running(&[(1, 1), (2, 1)]);
+        let (key, value) = (Key::OperationRetries, 0);
+        world.admin(Command::Setting(SettingCommand::Set { key, value })).unwrap();
+        volume(&mut world, 1, None).unwrap();
+        for step in steps {
+            match *step {
+                Attach(vm) => attach(&mut world, 1, vm).map(|_| finish(&mut world, vm)).unwrap(),
+                Detach(vm) => detach(&mut world, 1).map(|_| finish(&mut world, vm)).unwrap(),
+                Snapshot => snapshot(&mut world, 1, "s").map(|_| finish(&mut world, 1)).unwrap(),
+                TryToDetach => {
+                    detach(&mut world, 1).unwrap();
+                    fail(&mut world, 1, Observed::Running, false, "it is mounted");
+                }
+                Delete => {
+                    let delete = VolumeCommand::Delete { volume: id(1), etag: None };
+                    world.admin(Command::Volume(delete)).unwrap();
+                }
+            }
+        }
+        let row = &world.state.snapshots[&(id(1), name("s"))];
+        assert_eq!(world.state.coverage(row), [(name("data1"), expected)], "{steps:?}");
+        // The host keeps and restores exactly the layers that are newer than `since`.
+        let disks = world.state.disks_of(&world.state.vms[&id(1)]);
+        let is_restored = disks.volumes.iter().any(|plugged| row.layer > plugged.since);
+        assert_eq!(is_restored, expected == Coverage::Restored, "{steps:?}");
+    }
+}
+
+#[test]
+fn a_volume_that_is_being_detached_is_not_deleted_with_its_vm() {
+    let mut world = running(&[(1, 1)]);
+    // This one is created with `goes_with_vm`.
+    volume(&mut world, 6, None).unwrap();
+    attach(&mut world, 6, 1).unwrap();
+    finish(&mut world, 1);
+    detach(&mut world, 6).unwrap();
+    let delete = VmCommand::Delete { vm: id(1), etag: None, operation: id(9) };
+    world.admin(Command::Vm(delete)).unwrap();
+    report(&mut world, id(1), Observed::Absent, 1);
+    assert!(world.state.vms.is_empty());
+    let row = &world.state.volumes[&id(6)];
+    assert_eq!((row.deleting, row.attached), (false, None));
+}
+
+#[test]
+fn a_failed_vm_releases_volumes_once_its_host_sees_no_guest() {
+    for (observed, is_free) in [(Observed::Ready, true), (Observed::Running, false)] {
+        let mut world = running(&[(1, 1), (2, 1)]);
+        volume(&mut world, 1, None).unwrap();
+        attach(&mut world, 1, 1).unwrap();
+        finish(&mut world, 1);
+        fail(&mut world, 1, observed, true, "the root disk is missing");
+        let operation = detach(&mut world, 1).unwrap();
+        assert_eq!(attach(&mut world, 1, 2).unwrap_err().reason, Reason::VolumeInUse);
+        assert_eq!(action(&world, 1), Action::Reconfigure);
+        fail(&mut world, 1, observed, true, "it fails again");
+        assert_eq!(world.state.operations[&operation].status == Status::Done, is_free);
+        assert_eq!(action(&world, 1) == Action::Rest, is_free);
+        assert_eq!(attach(&mut world, 1, 2).is_ok(), is_free, "{observed:?}");
+    }
+}
+
+/// The host's periodic sweep reports the guest.
+#[test]
+fn a_guest_that_runs_on_after_a_permanent_failure_is_still_stopped() {
+    let mut world = running(&[(1, 1)]);
+    let stop = VmCommand::Stop { vm: id(1), force: true, operation: id(9) };
+    world.admin(Command::Vm(stop)).unwrap();
+    fail(&mut world, 1, Observed::Running, true, "it fails");
+    report(&mut world, id(1), Observed::Running, 0);
+    assert_eq!(action(&world, 1), Action::Kill);
+}
+
+#[test]
+fn undoing_a_creation_does_not_delete_a_vm_that_must_stay() {
+    let cancel = Command::Operation(OperationCommand::Cancel { operation: id(101) });
+    let abandon = Command::Operation(OperationCommand::Abandon { operation: id(101) });
+    for (command, is_stuck, is_cloned, expected) in [
+        (&cancel, false, false, Reason::DeletionProtected),
+        (&abandon, true, false, Reason::DeletionProtected),
+        (&abandon, true, true, Reason::VmBusy),
+    ] {
+        let mut world = World::new();
+        let (key, value) = (Key::OperationRetries, 0);
+        world.admin(Command::Setting(SettingCommand::Set { key, value })).unwrap();
+        create(&mut world, 1, VmSpec { deletion_protection: !is_cloned, ..spec() });
+        place(&mut world, id(1), 1);
+        report(&mut world, id(1), Observed::Ready, 0);
+        if is_stuck {
+            fail(&mut world, 1, Observed::Ready, false, "it does not start");
+        }
+        if is_cloned {
+            snapshot(&mut world, 1, "gold").unwrap();
+            report(&mut world, id(1), Observed::Ready, 1);
+            let clone = VmCommand::Clone {
+                vm: id(2),
+                of: (id(1), name("gold")),
+                project: name("default"),
+                name: name("copy"),
+                spec: spec().into(),
+                start: true,
+                operation: id(50),
+            };
+            world.admin(Command::Vm(clone)).unwrap();
+        }
+        assert_eq!(world.admin(command.clone()).unwrap_err().reason, expected, "{command:?}");
+    }
+}
+
+fn to_remove(world: &World, host: u128) -> Vec<Files> {
+    world.state.files_to_remove(id(host)).collect()
+}
+
+/// VM 1 ran on host 1. Its disks went to a pool and back, and neither old copy is removed yet.
+fn moved_twice() -> World {
+    let mut world = running(&[(1, 1)]);
+    for host in 1..=3 {
+        let (host, fence) = (id(host), world.state.hosts[&id(host)].fence);
+        let pools = HostCommand::Pools { host, fence, pools: [(name("a"), id(7))].into() };
+        world.node(Command::Host(pools)).unwrap();
+    }
+    for (n, pool) in [(20, Some(name("a"))), (21, None)] {
+        let moves = VmCommand::MoveDisks { vm: id(1), pool, operation: id(n) };
+        world.admin(Command::Vm(moves)).unwrap();
+        let copy = world.state.files_to_copy(id(1)).next().unwrap().to.copy;
+        let copied = VolumeCommand::Copied { of: Whose::Vm(id(1)), copy, copied: Copied::Whole };
+        world.node(Command::Volume(copied)).unwrap();
+        finish(&mut world, 1);
+    }
+    world
+}
+
+#[test]
+fn an_old_copy_in_a_pool_is_removed_after_its_vm_was_rebuilt() {
+    let mut world = moved_twice();
+    let [_on_host, in_pool] = to_remove(&world, 1).try_into().unwrap();
+    let patch = SpecPatch { failover: Some(Failover::Rebuild), ..SpecPatch::default() };
+    let update = VmCommand::Update { vm: id(1), patch: Box::new(patch), etag: None };
+    world.admin(Command::Vm(update)).unwrap();
+    world.tick(600_000);
+    [2, 3].into_iter().for_each(|host| drop(world.node(grant(host)).unwrap()));
+    world.admin(Command::Host(HostCommand::ConfirmDead { host: id(1), boot: id(1) })).unwrap();
+    world.node(Command::Instance(InstanceCommand::Relocate(vec![(id(1), id(30))]))).unwrap();
+    assert_eq!([1, 2, 3].map(|host| to_remove(&world, host)), [vec![], vec![in_pool], vec![]]);
+}
+
+#[test]
+fn a_report_of_removed_files_counts_only_for_its_host_and_fence() {
+    let mut world = moved_twice();
+    let [on_host, in_pool] = to_remove(&world, 1).try_into().unwrap();
+    let [first, second] = [1, 2].map(|host| world.state.hosts[&id(host)].fence);
+    for (host, fence, left) in [(2, second, 2), (1, second, 2), (1, first, 1)] {
+        let files = vec![on_host.clone()];
+        let _ = world.node(Command::Volume(VolumeCommand::FilesRemoved {
+            host: id(host),
+            fence,
+            files,
+        }));
+        assert_eq!(to_remove(&world, 1).len(), left, "host {host}, fence {fence}");
+    }
+    assert_eq!(to_remove(&world, 1), [in_pool]);
+}
