@@ -5,3 +5,4 @@ mod failure;
 mod harness;
 mod life;
 mod put_back;
+mod released;

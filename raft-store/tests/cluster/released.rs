@@ -1,0 +1,45 @@
+//! Data directories and backups that released programs wrote.
+//!
+//! Each archive in `tests/released/` is from one node of a release: protocol 4 is commit 1233af9, protocol 5 is a5b2af1b. The
+//! node got the rows listed below and was backed up. Then it was restarted, got the VM `late`, and was killed. Its keys are
+//! left out.
+
+use std::{fs::File, path::Path};
+
+use domain::{State, invariant};
+use novacron_raft_store::rescue::{Stopped, read_backup};
+
+/// The VMs with their phases, and the names of the other rows that users created.
+fn summary(state: &State) -> String {
+    invariant::check(state).unwrap();
+    let vms = state.vms.values().map(|vm| format!("{}:{}", vm.name, state.phase(vm).as_str()));
+    let names = (state.projects.keys())
+        .chain(state.images.values().map(|row| &row.name))
+        .chain(state.credentials.values().map(|row| &row.name))
+        .chain(state.migration_policies.keys())
+        .chain(state.volumes.values().map(|row| &row.name))
+        .chain(state.snapshots.values().map(|row| &row.name));
+    let mut words: Vec<String> = vms.chain(names.map(ToString::to_string)).collect();
+    words.sort();
+    words.join(" ")
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn data_of_each_release_opens_whole() {
+    for (protocol, saved) in [
+        (4, "admin alice db:stopped default night shop tiny web:running"),
+        (5, "admin alice before data db:stopped default night shop tiny web:running"),
+    ] {
+        let name = format!("tests/released/protocol-{protocol}.tar.zst");
+        let archive = File::open(Path::new(env!("CARGO_MANIFEST_DIR")).join(name)).unwrap();
+        let root = tempfile::tempdir().unwrap();
+        tar::Archive::new(zstd::Decoder::new(archive).unwrap()).unpack(&root).unwrap();
+
+        let backup = read_backup(&root.path().join("backup")).unwrap();
+        assert_eq!((backup.protocol_version, summary(&backup).as_str()), (protocol, saved));
+
+        // Replaying the log fails if a hash differs from the one that the release computed.
+        let node = Stopped::open(&root.path().join("data")).unwrap();
+        assert_eq!(summary(node.state()), saved.replace("night", "late:running night"));
+    }
+}
