@@ -7,6 +7,7 @@ mod act;
 mod claim;
 pub(crate) mod guarding;
 mod instance;
+mod machine_record;
 mod migration;
 mod owner;
 mod probe;

@@ -29,6 +29,8 @@ use crate::{
 const INTERVAL: Duration = Duration::from_millis(INTERVAL_MS);
 const INTERVAL_MS: u64 = 24 * 3_600_000;
 const RETRY: Duration = Duration::from_secs(60);
+/// After a reading in which the spot prices disappeared. Drivers leave them out if they cannot read them.
+const RETRY_SPOT: Duration = Duration::from_secs(600);
 
 /// A region of a provider.
 type Key = (ProviderId, String);
@@ -94,21 +96,34 @@ async fn read(
     let again = |after| Reading { next: Instant::now() + after, doubted: None };
     let Some(row) = state.providers.get(provider) else { return again(RETRY) };
     let Some(market) = local.driver.market() else { return again(INTERVAL) };
+    let old = state.regions.get(&(*provider, region.clone()));
     let (mut offers, priced_wall_ms) = match within(market.offers()).await {
         Ok(read) => read,
         Err(error) => {
             tracing::warn!(provider = %row.name, region, %error, "cannot read the region's machine types; retrying");
+            // The first reason is kept: a provider words it differently each time.
+            if state.speaks(6) && old.is_none_or(|old| old.failure.is_none()) {
+                let (provider, region, why) = (*provider, region.clone(), error.message);
+                let command = ProviderCommand::OffersFailed { provider, region, why };
+                if let Err(error) = store.propose_as_node(Command::Provider(command)).await {
+                    tracing::debug!(provider = %row.name, %error, "the failure was not recorded");
+                }
+            }
             return again(RETRY);
         }
     };
+    if !state.speaks(6) {
+        offers.iter_mut().for_each(|offer| offer.disk_mib = 0);
+    }
     // The cheapest are kept if there are more than a region may have.
     offers.sort_unstable_by_key(|offer| (offer.price_micros_per_hour == 0, offer.clone()));
     offers.truncate(limit::OFFERS_MAX);
     offers.sort_unstable();
-    let old = state.regions.get(&(*provider, region.clone()));
     // The same prices with a newer date are worth an entry a day, whoever drives the zone meanwhile.
     let is_same = |old: &Arc<Region>| {
-        old.offers == offers && priced_wall_ms < old.priced_wall_ms + INTERVAL_MS
+        old.offers == offers
+            && priced_wall_ms < old.priced_wall_ms + INTERVAL_MS
+            && old.failure.is_none()
     };
     if old.is_some_and(is_same) {
         return again(INTERVAL);
@@ -117,10 +132,12 @@ async fn read(
         tracing::warn!(provider = %row.name, region, why, "the region's machine types or prices have changed a lot; keeping the old ones. If the change is right, accept it with `novacron provider update {}`", row.name);
         return Reading { doubted: Some(row.updated), ..again(INTERVAL) };
     }
+    let has_spot = offers.iter().any(|offer| offer.spot_price_micros_per_hour > 0);
+    let lost_spot = !has_spot && old.is_some_and(|old| old.has_spot());
     let (provider, region) = (*provider, region.clone());
     let command = ProviderCommand::Offers { provider, region, offers, priced_wall_ms };
     match store.propose_as_node(Command::Provider(command)).await {
-        Ok(_) => again(INTERVAL),
+        Ok(_) => again(if lost_spot { RETRY_SPOT } else { INTERVAL }),
         Err(error) => {
             tracing::debug!(provider = %row.name, %error, "machine types were not recorded");
             again(RETRY)
@@ -162,6 +179,7 @@ mod tests {
             shared: false,
             arm: false,
             spot_price_micros_per_hour: 0,
+            disk_mib: 0,
         };
         prices.iter().enumerate().map(offer).collect()
     }

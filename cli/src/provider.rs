@@ -346,6 +346,16 @@ fn show(session: &Session, provider: &v1::Provider) -> Result<()> {
             plain(&image.region)
         );
     }
+    let mut failures: Vec<_> =
+        provider.zones.iter().map(|it| (&it.region, &it.offers_failure)).collect();
+    failures.sort_unstable();
+    failures.dedup();
+    for (region, why) in failures.into_iter().filter(|(_, why)| !why.is_empty()) {
+        println!("types      in {}: {}", plain(region), plain(why));
+    }
+    for zone in provider.zones.iter().filter(|zone| !zone.refusal.is_empty()) {
+        println!("sold out   in {}: {}", plain(&zone.zone), plain(&zone.refusal));
+    }
     println!();
     session.output.rows(&provider.zones, ZONE_COLUMNS)
 }

@@ -39,8 +39,8 @@ pub(crate) use schedule::{scheduled, settle_drains};
 pub use silence::Status;
 pub use space::{Room, Space};
 pub(crate) use untold::tell;
-pub use zone::{Closed, Zone};
-pub(crate) use zone::{add_zones, close, remove_zones};
+pub use zone::{Closed, Shortage, Zone};
+pub(crate) use zone::{Refusal, add_zones, close, remove_zones, reopen};
 
 use std::{collections::BTreeSet, sync::Arc};
 

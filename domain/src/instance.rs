@@ -63,7 +63,7 @@ use crate::{
     id::{HostId, InstanceId, VmId},
     name::Name,
     project,
-    rental::{self, Rental},
+    rental::{self, MachineRecord, Rental},
     table::{Resource, Table, shift},
     vm::{self, Layer, Vm, VmSpec},
 };
@@ -229,6 +229,12 @@ pub struct Instance {
     /// None there once it is certain that there is none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rental: Option<Arc<Rental>>,
+    /// The rental of a machine that was reported missing. It counts again if the machine turns up. Since protocol 6.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub lost_rental: Option<Arc<Rental>>,
+    /// The rented machine, once a driver has seen it. Since protocol 6.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub machine: Option<Arc<MachineRecord>>,
     /// The entry that changed it last.
     pub revision: Revision,
 }

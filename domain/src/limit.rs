@@ -81,6 +81,10 @@ pub const UPLOAD_BYTES_PER_S_MIN: u64 = 256 * 1024;
 pub const CLOSED_MS_MIN: u64 = 600_000;
 /// The longest of these pauses, milliseconds.
 pub const CLOSED_MS_MAX: u64 = 6 * 3_600_000;
+/// The first pause if the account's quota or the zone's addresses were used up, milliseconds. It doubles too.
+pub const CLOSED_QUOTA_MS_MIN: u64 = 120_000;
+/// The longest of those pauses, milliseconds.
+pub const CLOSED_QUOTA_MS_MAX: u64 = 900_000;
 /// Nodes that keep a copy of each image, besides those whose hosts use it.
 pub const IMAGE_COPIES: usize = 2;
 /// How long a canary may take to run, and then to be deleted, milliseconds.

@@ -21,6 +21,9 @@ pub struct Region {
     pub offers: Vec<Offer>,
     /// When the prices were set or read, Unix milliseconds.
     pub priced_wall_ms: u64,
+    /// Why the last attempt to read the machine types failed. Since protocol 6.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub failure: Option<String>,
     /// The entry that changed it last.
     pub revision: Revision,
 }
@@ -47,10 +50,13 @@ pub struct Offer {
     /// The list price of a spot machine, which the provider can take back; 0 when it has none of this type.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub spot_price_micros_per_hour: u64,
+    /// The disk that comes with it, MiB. 0: it has none, or disks are independent of types. Since protocol 6.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub disk_mib: u32,
 }
 
-const fn is_zero(price: &u64) -> bool {
-    *price == 0
+fn is_zero<T: Default + PartialEq>(number: &T) -> bool {
+    *number == T::default()
 }
 
 impl Region {

@@ -5,7 +5,10 @@
 //! node can rent it from then on, and two entries cannot both take what is left.
 
 mod choice;
+mod record;
 mod there;
+
+pub use record::MachineRecord;
 
 use std::sync::Arc;
 

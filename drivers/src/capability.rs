@@ -1,15 +1,16 @@
 //! What not every driver can do. One that can says so by handing out the trait; the others keep the refusal of
 //! [`Driver`](crate::Driver). What a host reports to the cluster follows from that.
 
-use std::path::PathBuf;
+use std::{collections::BTreeMap, path::PathBuf};
 
 use async_trait::async_trait;
 use domain::{
     Fence,
-    host::Capability,
+    host::{Capability, Shortage},
     id::VmId,
     operation::Progress,
     region::Offer,
+    rental::MachineRecord,
     volume::{Errand, Files},
 };
 
@@ -83,6 +84,30 @@ pub trait Market: Send + Sync {
 
     /// Whether the VM was last seen without a machine because the provider had taken it back.
     fn has_taken_back(&self, vm: VmId) -> bool;
+
+    /// Tells the driver which machines the cluster's state has in the zone. It replaces what was told before.
+    fn expect_machines(&self, machines: BTreeMap<VmId, ExpectedMachine>);
+
+    /// The VM's machine as it was observed last, unless it is missing.
+    fn machine(&self, vm: VmId) -> Option<MachineRecord>;
+
+    /// A message for users about the last observation: why the provider stopped the machine, or refused its new type.
+    fn notice(&self, vm: VmId) -> Option<String>;
+
+    /// What the provider lacks according to this refusal, if that is not the machine type.
+    fn shortage(&self, refusal: &DriverError) -> Option<Shortage>;
+
+    /// Reboots a machine in place, and asks the guest first where the provider can.
+    async fn reboot_gracefully(&self, vm: VmId, fence: Fence) -> Result<(), DriverError>;
+}
+
+/// A machine that the cluster's state has.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ExpectedMachine {
+    /// The entry in its key.
+    pub since: Fence,
+    /// The provider's id, once a driver has reported it.
+    pub id: Option<String>,
 }
 
 /// What a driver answers that cannot do this.

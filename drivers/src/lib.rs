@@ -22,7 +22,9 @@ pub mod protocol;
 pub mod simulator;
 
 pub use adoption::{ADOPTED, Adoptable};
-pub use capability::{Console, Market, PICTURE_BYTES_MAX, Pause, Reconfigure, Screen};
+pub use capability::{
+    Console, ExpectedMachine, Market, PICTURE_BYTES_MAX, Pause, Reconfigure, Screen,
+};
 pub use error::{DriverError, ErrorKind};
 pub use guard::{Guard, GuardProcess};
 pub use measured::Measured;

@@ -76,6 +76,7 @@ fn world(hosts: &[&str], vms: &[&str]) -> State {
                     shared,
                     arm,
                     spot_price_micros_per_hour: 0,
+                    disk_mib: 0,
                 },
             ));
             continue;

@@ -25,7 +25,10 @@ impl Task {
                 Action::Start => driver.start(&self.order).await?,
                 Action::Shutdown { .. } => driver.shutdown(vm, fence).await?,
                 Action::Kill => driver.kill(vm, fence).await?,
-                Action::Reboot => driver.reboot(vm, fence).await?,
+                Action::Reboot => match driver.market().filter(|_| !self.resets) {
+                    Some(market) => market.reboot_gracefully(vm, fence).await?,
+                    None => driver.reboot(vm, fence).await?,
+                },
                 Action::Pause => driver.pausing()?.pause(vm, fence).await?,
                 Action::Reconfigure => driver.reconfiguring()?.reconfigure(&self.order).await?,
                 Action::Resume => driver.resume(vm, fence, self.order.lease).await?,

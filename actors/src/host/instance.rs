@@ -79,6 +79,8 @@ pub(super) struct Task {
     pub(super) awaited: bool,
     /// Whether what the VM has in a pool goes with the instance.
     pub(super) discards: bool,
+    /// Whether a reboot is to skip asking the guest.
+    pub(super) resets: bool,
     /// The step of the VM's operation that it is done for.
     trace: Option<Trace>,
     /// What each line of the log says that is written meanwhile.
@@ -181,6 +183,7 @@ impl Task {
             missing,
             awaited,
             discards,
+            resets: vm.reset,
             trace,
             context,
         })
@@ -290,6 +293,7 @@ impl Task {
     ) -> Result<(), String> {
         let waits = failure.as_ref().is_some_and(|error| self.waits_for(error.kind));
         let is_rented = self.tools.provider.is_some();
+        let shortage = failure.as_ref().and_then(|error| self.shortage(error));
         let failure = failure.map(|error| rented::told(&error, is_rented));
         let failed = failure.is_some();
         let same = failure.as_ref().map(|failure| &failure.message) == self.row.failure.as_ref();
@@ -317,9 +321,10 @@ impl Task {
             cleared: more.cleared,
             failure,
             taken_back: rented::taken_back(self.driver(), &self.row, seen.observed),
+            shortage,
             ..Report::seen(self.row.id, self.row.fence, seen.observed)
         };
-        self.send_report(report).await?;
+        self.send_report(self.with_machine(report)).await?;
         if failed { Err("it keeps failing".to_owned()) } else { Ok(()) }
     }
 

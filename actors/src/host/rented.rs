@@ -163,6 +163,10 @@ impl Task {
         if rebooted {
             // Clouds count none, and a driver only its own.
             seen.reboots = seen.reboots.max(self.row.reboots + 1);
+            if !self.resets && self.row.reboots_at_provider() {
+                // The machine has the type that the VM wants, so no change is pending any more.
+                seen.generation = Some(self.order.generation);
+            }
         }
         let moved = self.is_progress(&seen);
         // It may have happened all the same.

@@ -15,7 +15,7 @@ use drivers::Observation;
 use raft_store::until_turn;
 use tokio::time::Instant;
 
-use super::{HostState, instance::within, rented::taken_back, zone::goes};
+use super::{HostState, instance::within, machine_record, rented::taken_back, zone::goes};
 use crate::health::wall_ms;
 
 impl HostState {
@@ -30,6 +30,7 @@ impl HostState {
             self.tell_space(state).await;
             self.remove_volumes(state).await;
         }
+        machine_record::expect(&*self.tools.host.driver, state, self.tools.host.id);
         self.tell_driver(state).await;
         let observed = match within(self.tools.host.driver.observe_all()).await {
             Ok(observed) => observed,
@@ -63,10 +64,14 @@ impl HostState {
             if is_zone && goes(state, instance) {
                 continue;
             }
-            if let Some(report) = difference(instance, observed.get(&instance.vm)) {
-                let driver = &*self.tools.host.driver;
+            let (driver, seen) = (&*self.tools.host.driver, observed.get(&instance.vm));
+            let is_outdated =
+                seen.is_some() && machine_record::is_outdated(driver, state, instance);
+            let record = || is_outdated.then(|| report_of(instance, seen));
+            if let Some(report) = difference(instance, seen).or_else(record) {
                 let taken_back = taken_back(driver, instance, report.observed);
                 let report = Report { taken_back, ..report };
+                let report = machine_record::complete(driver, state, instance, report);
                 let reporter = self.tools.reporter.clone();
                 reports.spawn(async move { reporter.report(report).await });
             }
@@ -179,7 +184,12 @@ pub(super) fn difference(row: &Instance, seen: Option<&Observation>) -> Option<R
         });
     // An instance that is not there yet is made by its own action.
     let expected = row.phase == Phase::Reserved && observed == Observed::Absent;
-    (!same && !expected).then(|| Report {
+    (!same && !expected).then(|| report_of(row, seen))
+}
+
+fn report_of(row: &Instance, seen: Option<&Observation>) -> Report {
+    let observed = seen.map_or(Observed::Absent, |seen| seen.observed);
+    Report {
         generation: seen.and_then(|seen| seen.generation),
         reboots: seen.map_or(0, |seen| seen.reboots),
         starts: seen.map_or(0, |seen| seen.starts),
@@ -191,5 +201,5 @@ pub(super) fn difference(row: &Instance, seen: Option<&Observation>) -> Option<R
             refused: false,
         }),
         ..Report::seen(row.id, row.fence, observed)
-    })
+    }
 }

@@ -45,8 +45,10 @@ pub(crate) enum Consequence {
     IssuerGone(Name),
     /// A member has another role, or none: whoever signed in as that does so again.
     MemberChanged(MemberKey),
-    /// A provider was out of machines of this type.
-    OutOf(HostId, String),
+    /// A provider refused a machine in this zone.
+    OutOf(HostId, host::Refusal),
+    /// An admin updated a provider, perhaps after a quota was raised.
+    ProviderUpdated(ProviderId),
     /// An image's disk has this size, MiB, which its VMs book.
     DiskMeasured(ImageId, u32),
     /// It is a host's turn to have its canary made, deleted or judged; with ids for a new VM and an operation.
@@ -163,7 +165,8 @@ impl Consequence {
             Consequence::MemberChanged(member) => {
                 credential::end_logins(draft, |login| login.member == member);
             }
-            Consequence::OutOf(host, machine) => host::close(draft, host, machine),
+            Consequence::OutOf(host, refusal) => host::close(draft, host, refusal),
+            Consequence::ProviderUpdated(provider) => host::reopen(draft, provider),
             Consequence::DiskMeasured(id, disk_mib) => image::count(draft, id, disk_mib),
             Consequence::CanaryTurn(host, vm, operation) => {
                 canary::turn(draft, host, vm, operation)

@@ -37,20 +37,53 @@ pub struct Zone {
 }
 
 /// A machine type that the provider was out of.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Closed {
     /// When it may be asked for again, lease time, milliseconds.
     pub until_ms: u64,
     /// How often in a row it was refused.
     pub times: u32,
+    /// The provider's last refusal. Empty before protocol 6.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub why: String,
+}
+
+/// The key in [`Zone::closed`] that closes every machine type.
+const ALL_TYPES: &str = "all types";
+
+/// What a provider lacks when it refuses a machine, if that is not the machine type. Since protocol 6.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Shortage {
+    /// The account's quota is used up. That can change at any time.
+    Quota,
+    /// The zone takes no machine of any type, for example because its subnet has no free address.
+    Zone,
+}
+
+/// A provider's refusal of a machine.
+#[derive(Clone, Debug)]
+pub(crate) struct Refusal {
+    /// The machine type, as it was offered.
+    pub(crate) machine: String,
+    pub(crate) shortage: Option<Shortage>,
+    pub(crate) why: String,
 }
 
 impl Zone {
     /// Whether a machine type is not to be asked for yet.
     #[must_use]
     pub fn is_closed(&self, machine: &str, now_ms: u64) -> bool {
-        self.closed.get(machine).is_some_and(|closed| now_ms < closed.until_ms)
+        let mut entries = [machine, ALL_TYPES].into_iter().filter_map(|key| self.closed.get(key));
+        entries.any(|closed| now_ms < closed.until_ms)
+    }
+
+    /// The provider's reason for the machine type that stays closed longest, if one is closed.
+    #[must_use]
+    pub fn refusal(&self, now_ms: u64) -> Option<&str> {
+        let closed = self.closed.values().filter(|it| now_ms < it.until_ms && !it.why.is_empty());
+        closed.max_by_key(|closed| closed.until_ms).map(|closed| closed.why.as_str())
     }
 }
 
@@ -126,15 +159,37 @@ pub(crate) fn remove_zones(draft: &mut Draft, zones: Vec<HostId>) {
 }
 
 /// A provider was out of a machine type: it is not asked for it again for a while, which grows.
-pub(crate) fn close(draft: &mut Draft, id: HostId, machine: String) {
+pub(crate) fn close(draft: &mut Draft, id: HostId, refusal: Refusal) {
     let Some(host) = draft.state().hosts.get(&id) else { return };
     let (mut host, now_ms) = (Host::clone(host), draft.state().now_ms);
     let Kind::Rented(zone) = &mut host.kind else { return };
+    let quota = (limit::CLOSED_QUOTA_MS_MIN, limit::CLOSED_QUOTA_MS_MAX);
+    let (machine, (least_ms, most_ms)) = match refusal.shortage {
+        None => (refusal.machine, (limit::CLOSED_MS_MIN, limit::CLOSED_MS_MAX)),
+        Some(Shortage::Quota) => (refusal.machine, quota),
+        Some(Shortage::Zone) => (ALL_TYPES.to_owned(), quota),
+    };
     let before = zone.closed.get(&machine).map_or(0, |closed| closed.times);
-    let pause_ms = limit::CLOSED_MS_MIN << before.min(8);
-    let until_ms = now_ms + pause_ms.min(limit::CLOSED_MS_MAX);
+    let until_ms = now_ms + (least_ms << before.min(8)).min(most_ms);
+    let why = if draft.state().speaks(6) { limit::clip(&refusal.why) } else { String::new() };
     // Of those that are open again only what was refused lately matters.
     zone.closed.retain(|_, closed| closed.until_ms + limit::CLOSED_MS_MAX > now_ms);
-    zone.closed.insert(machine, Closed { until_ms, times: before + 1 });
+    zone.closed.insert(machine, Closed { until_ms, times: before + 1, why });
     draft.put(host);
+}
+
+/// Opens all machine types in a provider's zones.
+pub(crate) fn reopen(draft: &mut Draft, provider: ProviderId) {
+    if !draft.state().speaks(6) {
+        return;
+    }
+    let zones: Vec<_> = draft.state().zones_of(provider).map(|host| Host::clone(host)).collect();
+    for mut host in zones {
+        if let Kind::Rented(zone) = &mut host.kind
+            && !zone.closed.is_empty()
+        {
+            zone.closed.clear();
+            draft.put(host);
+        }
+    }
 }

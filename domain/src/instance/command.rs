@@ -47,8 +47,10 @@ impl NounCommand for InstanceCommand {
                 || report.taken_back.is_some()
                 || report.failure.as_ref().is_some_and(|failure| failure.refused)
         };
+        let needs_6 = |report: &Report| report.machine.is_some() || report.shortage.is_some();
         match self {
             InstanceCommand::Found(_) => 6,
+            InstanceCommand::Report(rows) if rows.iter().any(needs_6) => 6,
             InstanceCommand::Reached(_) => 5,
             InstanceCommand::Report(rows) if rows.iter().any(is_newer) => 5,
             InstanceCommand::Place(_)

@@ -128,7 +128,9 @@ impl State {
             (Phase::Running, Desired::Running) if instance.reboots < vm.reboots => {
                 // A spot machine that stops is lost with its disks.
                 let is_spot = instance.rental.as_ref().is_some_and(|rental| rental.spot.is_some());
-                let in_place = vm.reset || is_spot || !self.speaks(5);
+                // Other machines may lose their address when they stop, or find no capacity to start again.
+                let in_place =
+                    vm.reset || is_spot || instance.reboots_at_provider() || !self.speaks(5);
                 if in_place { Action::Reboot } else { self.shut_down(vm) }
             }
             (Phase::Running, Desired::Running) | (Phase::Paused, Desired::Paused) => Action::Rest,

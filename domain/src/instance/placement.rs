@@ -81,6 +81,8 @@ fn put(draft: &mut Draft, row: &Place, vm: &Vm, host: &Host, rental: Option<Arc<
         landing: None,
         addresses: Vec::new(),
         rental,
+        lost_rental: None,
+        machine: None,
         revision: fence,
     });
     draft.then(Consequence::Placed(vm.id));
@@ -132,7 +134,11 @@ pub(crate) fn book(draft: &mut Draft, id: VmId) {
     // The VM's rule has refused a change for which there is no machine. The one there is stays known whatever happens:
     // what is in no row is deleted.
     let rental = next_rental(state, vm, instance).unwrap_or_else(|_| instance.rental.clone());
-    let instance = Instance { booked, guarded, rental, ..Instance::clone(instance) };
+    let mut instance = Instance { booked, guarded, rental, ..Instance::clone(instance) };
+    if instance.machine.is_some() && instance.phase == Phase::Running {
+        // The message was about the size that the provider refused.
+        instance.failure = None;
+    }
     draft.put(instance);
 }
 

@@ -6,6 +6,7 @@ use super::{Ended, Failure, Instance, Observed, Phase, Report, Seen};
 use crate::{
     Draft, State,
     follow::Consequence,
+    host::Refusal,
     limit,
     rejected::{Reason, Rejected},
     rental::Rental,
@@ -15,9 +16,13 @@ use crate::{
 /// Notes that there is no machine, if the report says so. The answer is whether that was all.
 pub(super) fn note(draft: &mut Draft, old: &Instance, vm: &Vm, report: &Report) -> bool {
     let (Observed::Absent, Some(rental)) = (report.observed, &old.rental) else { return false };
-    if report.failure.as_ref().is_some_and(|failure| failure.refused) {
+    let out_of = |why: &str| {
+        let (machine, shortage, why) = (rental.offered_as(), report.shortage, why.to_owned());
+        Consequence::OutOf(old.host, Refusal { machine, shortage, why })
+    };
+    if let Some(failure) = report.failure.as_ref().filter(|failure| failure.refused) {
         // The VM is placed anew: with another machine type, in another zone, or later.
-        draft.then(Consequence::OutOf(old.host, rental.offered_as()));
+        draft.then(out_of(&failure.message));
         draft.delete::<Instance>(old.id);
         return true;
     }
@@ -36,7 +41,7 @@ pub(super) fn note(draft: &mut Draft, old: &Instance, vm: &Vm, report: &Report) 
         draft.delete::<Instance>(old.id);
         if let Some((operation, why)) = taken_back {
             // It has no more of them for now.
-            draft.then(Consequence::OutOf(old.host, rental.offered_as()));
+            draft.then(out_of(&why));
             draft.then(Consequence::MakeAnew(vm.id, operation, why));
         }
         return true;
@@ -49,15 +54,15 @@ pub(super) fn note(draft: &mut Draft, old: &Instance, vm: &Vm, report: &Report) 
     };
     let failure = Some(limit::clip(&message));
     let phase = Phase::Failed;
-    draft.put(Instance {
+    let mut new = Instance {
         phase,
         failure,
-        // Nobody pays for it any more. A start chooses a machine anew, if that is still allowed.
-        rental: None,
         ended: Some(Ended::Killed),
         addresses: Vec::new(),
         ..Instance::clone(old)
-    });
+    };
+    lose_machine(draft.state(), &mut new);
+    draft.put(new);
     let (ended, failure) = (Some(Ended::Killed), Some(message));
     draft.then(Consequence::Seen(Seen {
         vm: vm.id,
@@ -68,6 +73,37 @@ pub(super) fn note(draft: &mut Draft, old: &Instance, vm: &Vm, report: &Report) 
         failure,
     }));
     true
+}
+
+/// Stops counting a machine that is missing. A start chooses a machine anew, if that is still allowed.
+pub(super) fn lose_machine(state: &State, instance: &mut Instance) {
+    let rental = instance.rental.take();
+    if state.speaks(6) {
+        instance.lost_rental = rental.or(instance.lost_rental.take());
+        instance.machine = None;
+    }
+}
+
+/// Records the machine that a report names. If the machine was reported missing before, its price counts again.
+pub(super) fn record_machine(state: &State, instance: &mut Instance, vm: &Vm, report: &Report) {
+    if !state.speaks(6) || report.observed == Observed::Absent {
+        return;
+    }
+    let seen = report.machine.as_ref();
+    if instance.rental.is_none() {
+        let is_its = |rental: &Arc<Rental>| seen.is_none_or(|seen| seen.since == rental.since);
+        // A row that lost its machine before protocol 6 has kept no rental.
+        let host = state.hosts.get(&instance.host);
+        let as_seen = || state.rental_as_seen(vm, host?, seen?).map(Arc::new);
+        instance.rental = instance.lost_rental.take().filter(is_its).or_else(as_seen);
+        if instance.rental.is_some() && instance.phase == Phase::Failed {
+            instance.phase = Phase::Ready.next(report.observed);
+        }
+    }
+    let since = instance.rental.as_ref().map(|rental| rental.since);
+    if let Some(seen) = seen.filter(|seen| Some(seen.since) == since) {
+        instance.machine = Some(seen.clone());
+    }
 }
 
 /// Notes why the machine of a VM that is being deleted was not released. That is tried until it is done, so only what

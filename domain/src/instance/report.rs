@@ -1,15 +1,18 @@
 //! What hosts saw of their instances.
 
+use std::sync::Arc;
+
 use serde::{Deserialize, Serialize};
 
 use super::{Instance, Landing, Phase, Seen, pair, rented};
 use crate::{
     Draft, Fence, State,
     follow::Consequence,
+    host::Shortage,
     id::{InstanceId, NodeId, OperationId},
     limit,
     operation::Progress,
-    rental::Rental,
+    rental::{MachineRecord, Rental},
     vm::{self, Layer},
 };
 
@@ -122,6 +125,12 @@ pub struct Report {
     /// The provider has taken the machine back: if the VM may start elsewhere, it does so by this operation.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub taken_back: Option<OperationId>,
+    /// The rented machine that was seen. Since protocol 6.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub machine: Option<Arc<MachineRecord>>,
+    /// What the provider lacks, if it refused the machine for another reason than its type. Since protocol 6.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub shortage: Option<Shortage>,
 }
 
 impl Report {
@@ -145,6 +154,8 @@ impl Report {
             cleared: false,
             failure: None,
             taken_back: None,
+            machine: None,
+            shortage: None,
         }
     }
 }
@@ -219,6 +230,7 @@ pub(super) fn note(draft: &mut Draft, node: NodeId, report: Report) {
     }
     let mut new = Instance::clone(&old);
     new.phase = old.phase.next(report.observed);
+    rented::record_machine(draft.state(), &mut new, &vm, &report);
     new.reboots = new.reboots.max(report.reboots);
     new.starts = new.starts.max(report.starts);
     new.changes = new.changes.max(report.changes);
@@ -229,7 +241,7 @@ pub(super) fn note(draft: &mut Draft, node: NodeId, report: Report) {
         new.phase = Phase::Failed;
         if report.observed == Observed::Absent {
             // No machine was made, and none is paid for.
-            new.rental = None;
+            rented::lose_machine(draft.state(), &mut new);
         }
     }
     match report.observed {

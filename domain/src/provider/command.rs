@@ -29,7 +29,7 @@ pub struct NewZone {
     pub zone: String,
 }
 
-/// What may be asked of providers. All of it is known since protocol 5.
+/// What may be asked of providers. Since protocol 5, unless a variant says otherwise.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub enum ProviderCommand {
@@ -127,12 +127,23 @@ pub enum ProviderCommand {
         /// Why.
         why: Option<String>,
     },
+    /// The machine types of a region cannot be read. Since protocol 6.
+    OffersFailed {
+        /// The provider.
+        provider: ProviderId,
+        /// The region.
+        region: String,
+        /// See [`Region::failure`](crate::region::Region::failure).
+        why: String,
+    },
 }
 
 impl NounCommand for ProviderCommand {
     fn access(&self) -> Access {
         match self {
-            ProviderCommand::Offers { .. } | ProviderCommand::Refused { .. } => Access::Node,
+            ProviderCommand::Offers { .. }
+            | ProviderCommand::OffersFailed { .. }
+            | ProviderCommand::Refused { .. } => Access::Node,
             ProviderCommand::Create { .. }
             | ProviderCommand::Update { .. }
             | ProviderCommand::MapImage { .. }
@@ -155,12 +166,14 @@ impl NounCommand for ProviderCommand {
             | ProviderCommand::Confirm { .. }
             | ProviderCommand::Delete { .. }
             | ProviderCommand::Offers { .. }
+            | ProviderCommand::OffersFailed { .. }
             | ProviderCommand::Refused { .. } => false,
         }
     }
 
     fn protocol(&self) -> u32 {
-        5
+        let has_disks = matches!(self, ProviderCommand::Offers { offers, .. } if offers.iter().any(|offer| offer.disk_mib > 0));
+        if has_disks || matches!(self, ProviderCommand::OffersFailed { .. }) { 6 } else { 5 }
     }
 
     fn decide(self, draft: &mut Draft) -> Result<(), Rejected> {

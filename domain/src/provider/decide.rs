@@ -52,6 +52,7 @@ pub(super) fn decide(draft: &mut Draft, command: ProviderCommand) -> Result<(), 
             }
             new.limit = limit.unwrap_or(new.limit);
             new.updated = draft.revision();
+            draft.then(Consequence::ProviderUpdated(provider));
             put(draft, new);
             Ok(())
         }
@@ -76,6 +77,9 @@ pub(super) fn decide(draft: &mut Draft, command: ProviderCommand) -> Result<(), 
         ProviderCommand::Delete { provider } => delete(draft, provider),
         ProviderCommand::Offers { provider, region, offers, priced_wall_ms } => {
             note_offers(draft, provider, region, offers, priced_wall_ms)
+        }
+        ProviderCommand::OffersFailed { provider, region, why } => {
+            note_offers_failed(draft, provider, region, &why)
         }
         ProviderCommand::Refused { provider, why } => {
             let old = existing(draft.state(), provider)?;
@@ -271,9 +275,31 @@ fn note_offers(
     if old.is_none() {
         draft.room_for("regions", draft.state().regions.len(), limit::REGIONS_MAX)?;
     }
-    if old.is_none_or(|old| old.offers != offers || old.priced_wall_ms != priced_wall_ms) {
-        let revision = Revision::ZERO;
-        draft.put(Region { provider, name, offers, priced_wall_ms, revision });
+    let differs = |old: &Arc<Region>| {
+        old.offers != offers || old.priced_wall_ms != priced_wall_ms || old.failure.is_some()
+    };
+    if old.is_none_or(differs) {
+        let (failure, revision) = (None, Revision::ZERO);
+        draft.put(Region { provider, name, offers, priced_wall_ms, failure, revision });
     }
+    Ok(())
+}
+
+/// Records why a region's machine types cannot be read. Those that were read before stay in use.
+fn note_offers_failed(
+    draft: &mut Draft,
+    provider: ProviderId,
+    name: String,
+    why: &str,
+) -> Result<(), Rejected> {
+    existing(draft.state(), provider)?;
+    let old = draft.state().regions.get(&(provider, name.clone())).cloned();
+    if old.is_none() {
+        draft.room_for("regions", draft.state().regions.len(), limit::REGIONS_MAX)?;
+    }
+    let (offers, priced_wall_ms) =
+        old.map(|old| (old.offers.clone(), old.priced_wall_ms)).unwrap_or_default();
+    let (failure, revision) = (Some(limit::clip(why)), Revision::ZERO);
+    draft.put(Region { provider, name, offers, priced_wall_ms, failure, revision });
     Ok(())
 }

@@ -20,6 +20,8 @@ struct Terms<'a> {
     /// What the project and all others rent from the provider, without this VM.
     project: Spend,
     all: Spend,
+    /// The least disk that a type must have, MiB: the disk of the VM's machine cannot shrink.
+    disk_mib: u32,
     now_ms: u64,
 }
 
@@ -63,6 +65,7 @@ impl State {
             })?,
         };
         let region = self.regions.get(&(provider.id, zone.region.clone()));
+        let region = region.filter(|region| region.failure.is_none() || !region.offers.is_empty());
         let region = region.ok_or("without known prices")?;
         if rent.spot && !region.has_spot() {
             return Err(format!("at provider {}, which has no spot machines there", provider.name));
@@ -73,7 +76,13 @@ impl State {
         let project = self.rented_for(provider.id, &vm.project).without(own);
         let all = self.rented_from(provider.id).without(own);
         let (currency, now_ms) = (&self.currency(), self.now_ms);
-        let terms = Terms { vm, rent, zone, provider, currency, allowance, project, all, now_ms };
+        let here = self.instance_of(vm.id).filter(|instance| instance.host == host.id);
+        // Offers that were read before protocol 6 have no disks.
+        let has_disks = |_: &_| region.offers.iter().any(|offer| offer.disk_mib > 0);
+        let machine = here.and_then(|instance| instance.machine.as_ref()).filter(has_disks);
+        let disk_mib = machine.map_or(0, |machine| machine.disk_mib);
+        let terms =
+            Terms { vm, rent, zone, provider, currency, allowance, project, all, disk_mib, now_ms };
         let (price_micros_per_hour, offer) = terms.cheapest(&region.offers)?;
         Ok(Rental {
             provider: provider.id,
@@ -110,9 +119,13 @@ impl Terms<'_> {
                 Some(refusal) => drop(why.get_or_insert(refusal)),
             }
         }
+        let disk = match self.disk_mib {
+            0 => String::new(),
+            mib => format!(" with a disk of at least {mib} MiB (a machine's disk cannot shrink)"),
+        };
         Err(why.unwrap_or_else(|| match &self.rent.machine {
-            Some(machine) => format!("without machine type {machine} in this size"),
-            None => "without a machine type of this size".to_owned(),
+            Some(machine) => format!("without machine type {machine} in this size{disk}"),
+            None => format!("without a machine type of this size{disk}"),
         }))
     }
 
@@ -121,6 +134,7 @@ impl Terms<'_> {
         let named = rent.machine.as_ref() == Some(&offer.machine);
         offer.vcpus >= spec.vcpus
             && offer.memory_mib >= spec.memory_mib
+            && offer.disk_mib >= self.disk_mib
             && (named || rent.machine.is_none())
             && (named || rent.shared || !offer.shared)
             && !offer.arm

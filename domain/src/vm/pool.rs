@@ -98,6 +98,8 @@ pub(crate) fn clear(draft: &mut Draft, id: VmId, last: Option<HostId>) {
         landing: None,
         addresses: Vec::new(),
         rental: None,
+        lost_rental: None,
+        machine: None,
         revision: fence,
     };
     draft.put(instance);

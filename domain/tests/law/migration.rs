@@ -339,6 +339,8 @@ impl Machines {
                 refused: false,
             }),
             taken_back: None,
+            machine: None,
+            shortage: None,
         };
         self.world.node(Command::Instance(InstanceCommand::Report(vec![report]))).unwrap();
     }

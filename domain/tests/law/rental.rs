@@ -389,7 +389,7 @@ fn a_machine_that_cannot_be_made_is_chosen_anew_by_a_start() {
     assert_eq!(rental.map(|rental| rental.image.clone()).as_deref(), Some("img-1"));
 }
 
-fn resize(world: &mut World, vcpus: u32) -> Result<(), Rejected> {
+pub fn resize(world: &mut World, vcpus: u32) -> Result<(), Rejected> {
     let patch = Box::new(SpecPatch { vcpus: Some(vcpus), ..SpecPatch::default() });
     world.admin(Command::Vm(VmCommand::Update { vm: id(1), patch, etag: None })).map(drop)
 }

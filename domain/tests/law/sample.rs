@@ -209,7 +209,7 @@ fn project() -> [ProjectCommand; 3] {
     ]
 }
 
-fn provider() -> [ProviderCommand; 10] {
+fn provider() -> [ProviderCommand; 11] {
     let (provider, region) = (id(1), "north".to_owned());
     let (limit, priced_wall_ms) = (Some(Spend { vcpus: 4, price_micros_per_hour: 9 }), 8);
     let machine = "m1".to_owned();
@@ -222,6 +222,7 @@ fn provider() -> [ProviderCommand; 10] {
         shared: true,
         arm: true,
         spot_price_micros_per_hour: 0,
+        disk_mib: 0,
     };
     let offers = vec![offer];
     let called = Some("ami-1".to_owned());
@@ -239,8 +240,9 @@ fn provider() -> [ProviderCommand; 10] {
         ProviderCommand::SetCurrency { code: "EUR".to_owned(), dollar_micros: 920_000 },
         ProviderCommand::Confirm { provider },
         ProviderCommand::Delete { provider },
-        ProviderCommand::Offers { provider, region, offers, priced_wall_ms },
+        ProviderCommand::Offers { provider, region: region.clone(), offers, priced_wall_ms },
         ProviderCommand::Refused { provider, why: Some("expired".to_owned()) },
+        ProviderCommand::OffersFailed { provider, region, why: "denied".to_owned() },
     ]
 }
 

@@ -226,6 +226,7 @@ impl World {
             shared: false,
             arm: false,
             spot_price_micros_per_hour: 0,
+            disk_mib: 0,
         };
         let offers = vec![offer(4, 50_000), offer(1, 10_000), offer(2, 30_000)];
         self.node(Command::Provider(ProviderCommand::Offers {

@@ -13,6 +13,7 @@ mod tests;
 use std::{
     collections::{BTreeMap, BTreeSet},
     sync::Arc,
+    time::Duration,
 };
 
 use async_trait::async_trait;
@@ -22,6 +23,7 @@ use drivers::{DriverError, ErrorKind};
 use jiff::Timestamp;
 use reqwest::Url;
 use serde::de::DeserializeOwned;
+use tokio::{sync::Mutex, time::Instant};
 
 pub(crate) use self::credentials::read;
 use self::{
@@ -41,6 +43,9 @@ use crate::{
 /// Pages of one listing. More than that, and the cloud goes round in circles.
 const PAGES_MAX: usize = 1_000;
 
+/// The least delay between launches while AWS verifies the account.
+const VERIFICATION_DELAY: Duration = Duration::from_secs(120);
+
 /// One region of an account.
 struct Aws {
     credentials: Credentials,
@@ -48,6 +53,8 @@ struct Aws {
     /// Where all services are, when that is not AWS.
     endpoint: Option<Url>,
     http: Http,
+    /// While AWS verifies the account: when the next launch may be tried, and the last refusal.
+    unverified: Mutex<Option<(Instant, DriverError)>>,
 }
 
 /// Opens a region. An endpoint serves EC2 and STS both, as `AWS_ENDPOINT_URL` does.
@@ -74,6 +81,7 @@ pub(crate) fn open(
         region: region.to_owned(),
         endpoint,
         http,
+        unverified: Mutex::default(),
     }))
 }
 
@@ -142,8 +150,7 @@ impl Aws {
         Ok(machines)
     }
 
-    /// What spot machines of these types cost in the dearest zone, so that none costs more. There are none for credentials that
-    /// may not ask.
+    /// What spot machines of these types cost in the dearest zone, so that none costs more.
     async fn spot_prices(&self, names: &[&str]) -> Result<BTreeMap<String, u64>, DriverError> {
         let now = Timestamp::try_from(self.http.now()).map_err(|error| {
             DriverError::new(ErrorKind::Permanent, format!("the clock is off: {error}"))
@@ -157,13 +164,8 @@ impl Aws {
             }
             page.next_token
         };
-        match self.pages(&query::spot_prices(names, now), take).await {
-            Err(error) if error.kind == ErrorKind::Auth => {
-                tracing::warn!(region = self.region, %error, "spot machines cannot be rented");
-                Ok(BTreeMap::new())
-            }
-            answer => answer.map(|()| prices),
-        }
+        self.pages(&query::spot_prices(names, now), take).await?;
+        Ok(prices)
     }
 
     async fn image(&self, id: &str) -> Result<Image, DriverError> {
@@ -190,7 +192,11 @@ impl Cloud for Aws {
         let Some(prices) = prices::of(&self.region) else { return Ok(Vec::new()) };
         let prices = prices.micros_per_hour;
         let names: Vec<&str> = prices.keys().copied().collect();
-        let spot = self.spot_prices(&names).await?;
+        // Ordinary machines can be rented without them.
+        let spot = self.spot_prices(&names).await.unwrap_or_else(|error| {
+            tracing::warn!(region = self.region, %error, "cannot read spot prices; spot machines cannot be rented");
+            BTreeMap::new()
+        });
         let mut offers = Vec::new();
         let take = |page: Types| {
             offers.extend(page.instance_type_set.item.into_iter().filter_map(|of| {
@@ -221,9 +227,17 @@ impl Cloud for Aws {
     }
 
     async fn create(&self, wanted: &Wanted) -> Result<Machine, DriverError> {
+        let unverified = self.unverified.lock().await.clone();
+        if let Some((_, refusal)) = unverified.filter(|(until, _)| Instant::now() < *until) {
+            return Err(refusal);
+        }
         let image = self.image(&wanted.image).await?;
-        let made: Reservation = self.ask(&query::run(wanted, &image)).await?;
-        made.instances_set.item.into_iter().next().map(Machine::from).ok_or_else(|| {
+        let made: Result<Reservation, _> = self.ask(&query::run(wanted, &image)).await;
+        if let Some(refusal) = made.as_ref().err().filter(|error| refusal::is_unverified(error)) {
+            let until = Instant::now() + VERIFICATION_DELAY.mul_f64(1.0 + fastrand::f64() / 4.0);
+            *self.unverified.lock().await = Some((until, refusal.clone()));
+        }
+        made?.instances_set.item.into_iter().next().map(Machine::from).ok_or_else(|| {
             DriverError::new(ErrorKind::Ambiguous, "the answer to RunInstances names no machine")
         })
     }
@@ -242,6 +256,15 @@ impl Cloud for Aws {
 
     async fn reboot(&self, id: &str) -> Result<(), DriverError> {
         self.send(&query::reboot(id)).await.map(drop)
+    }
+
+    /// EC2 has one reboot: it asks the guest, and resets the machine after a few minutes.
+    fn has_graceful_reboot(&self) -> bool {
+        true
+    }
+
+    fn is_zone_full(&self, error: &DriverError) -> bool {
+        refusal::is_subnet_full(error)
     }
 
     async fn resize(&self, id: &str, machine: &str) -> Result<(), DriverError> {

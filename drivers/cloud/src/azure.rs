@@ -297,6 +297,8 @@ impl Cloud for Azure {
                 fault: None,
                 addresses: Vec::new(),
                 taken_back: false,
+                token: None,
+                disk_mib: 0,
             }),
             Err(error) if error.kind == ErrorKind::Conflict => match self.machine(&id).await {
                 Ok(there) if there.key == Some(wanted.key) => Ok(there),
@@ -333,6 +335,10 @@ impl Cloud for Azure {
     async fn reboot(&self, id: &str) -> Result<(), DriverError> {
         let path = format!("{id}/restart?api-version={COMPUTE}");
         self.session.ask(&Call::change("restart-machine", Method::POST, path)).await.map(drop)
+    }
+
+    fn has_graceful_reboot(&self) -> bool {
+        true
     }
 
     async fn resize(&self, id: &str, machine: &str) -> Result<(), DriverError> {

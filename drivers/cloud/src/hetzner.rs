@@ -233,8 +233,9 @@ impl Cloud for Hetzner {
         self.api.act("stop-server", id, action, None).await
     }
 
+    /// Hetzner's `reboot` only signals the guest, and succeeds even if the guest ignores it.
     async fn reboot(&self, id: &str) -> Result<(), DriverError> {
-        self.api.act("reboot-server", id, "reboot", None).await
+        self.api.act("reboot-server", id, "reset", None).await
     }
 
     /// The disk keeps its size: with a larger one there would be no way back to a smaller type.

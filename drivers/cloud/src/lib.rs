@@ -35,7 +35,7 @@ pub use self::http::{Content, INVENTORY, causes, check_endpoint, client_builder}
 pub use adopting::{Adopting, Examined};
 pub use credentials::{Credentials, Problem, Secret};
 pub use kind::{Kind, open, read};
-pub use machine::{Key, Machine, State, Wanted};
+pub use machine::{Cause, Key, Machine, Reason, State, Wanted};
 pub use novacron::expect_other_cluster;
 pub use region::RentedRegion;
 pub use simulated::{Fault, Simulated};
@@ -94,8 +94,23 @@ pub trait Cloud: Send + Sync + 'static {
     /// Stops a machine and keeps its disks: asks the guest to shut down, or with `force` cuts its power.
     async fn stop(&self, id: &str, force: bool) -> Result<(), DriverError>;
 
-    /// Restarts a machine.
+    /// Restarts a machine in place, even if its guest hangs.
     async fn reboot(&self, id: &str) -> Result<(), DriverError>;
+
+    /// Whether [`Cloud::reboot_gracefully`] asks the guest first, and resets the machine if it does not respond.
+    fn has_graceful_reboot(&self) -> bool {
+        false
+    }
+
+    /// Restarts a machine in place, and asks its guest first if the cloud can.
+    async fn reboot_gracefully(&self, id: &str) -> Result<(), DriverError> {
+        self.reboot(id).await
+    }
+
+    /// Whether this refusal for lack of capacity applies to every machine type in the zone.
+    fn is_zone_full(&self, _refusal: &DriverError) -> bool {
+        false
+    }
 
     /// Gives a machine that is stopped another type.
     async fn resize(&self, id: &str, machine: &str) -> Result<(), DriverError>;

@@ -7,6 +7,7 @@ use domain::{
     id::{ClusterId, Digest, VmId},
 };
 use newtype_uuid::GenericUuid;
+use serde::{Deserialize, Serialize};
 
 use crate::adopting::{is_adopted, is_of};
 
@@ -101,12 +102,46 @@ pub struct Machine {
     pub machine: String,
     /// What it does.
     pub state: State,
-    /// Why it is broken, as the cloud says.
-    pub fault: Option<String>,
+    /// Why it is broken, has ended or was stopped, if the cloud says so. None if its guest shut it down.
+    pub fault: Option<Reason>,
     /// Where its guest is reached, public addresses first.
     pub addresses: Vec<IpAddr>,
     /// Whether it was a spot machine, and the cloud has taken it back. What is left of it may cost money until it is deleted.
     pub taken_back: bool,
+    /// The client token of the request that created it, where the cloud keeps one. It outlasts the tags.
+    pub token: Option<String>,
+    /// The size of the disk that came with its type, MiB. 0: the disk is independent of the type.
+    pub disk_mib: u32,
+}
+
+/// Why a machine does not run.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Reason {
+    /// The kind of reason.
+    pub cause: Cause,
+    /// The cloud's own words.
+    pub message: String,
+}
+
+/// The kinds of [`Reason`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Cause {
+    /// The cloud has no capacity for the machine type.
+    Capacity,
+    /// The account's quota is used up.
+    Quota,
+    /// A user stopped or deleted the machine through the cloud's API.
+    User,
+    /// Anything else, such as an unusable image or failed hardware. It says nothing about other machines.
+    Other,
+}
+
+impl Reason {
+    /// A reason with the cloud's message.
+    #[must_use]
+    pub fn new(cause: Cause, message: impl Into<String>) -> Reason {
+        Reason { cause, message: message.into() }
+    }
 }
 
 impl Machine {
@@ -120,6 +155,15 @@ impl Machine {
     #[must_use]
     pub fn is_copy(&self) -> bool {
         self.key.is_some_and(|key| is_adopted(key.vm) && !is_of(key.vm, &self.id))
+    }
+
+    /// Whether it was rented under this key. A rented machine that has lost its tags still has its token or its name.
+    pub(crate) fn is_under(&self, key: &Key) -> bool {
+        let has_token = || self.token.as_ref().is_some_and(|token| *token == key.to_string());
+        match self.key {
+            Some(own) => own == *key,
+            None => !is_adopted(key.vm) && (has_token() || self.name.ends_with(&key.suffix())),
+        }
     }
 
     /// Whether no guest will execute in it any more.

@@ -290,6 +290,8 @@ impl Cloud for Peer {
             fault: None,
             addresses: Vec::new(),
             taken_back: false,
+            token: None,
+            disk_mib: 0,
         })
     }
 
@@ -311,7 +313,7 @@ impl Cloud for Peer {
 
     async fn reboot(&self, id: &str) -> Result<(), DriverError> {
         let (mutation, project) = (self.mutation().await?, self.project.clone());
-        let request = v1::RebootVmRequest { mutation, project, vm: id.to_owned(), force: false };
+        let request = v1::RebootVmRequest { mutation, project, vm: id.to_owned(), force: true };
         self.changed(vms!(self, reboot_vm, request).await).await.map(drop)
     }
 

@@ -107,8 +107,11 @@ struct Output {
 
 impl OpenStack {
     async fn flavors(&self) -> Result<Vec<Flavor>, DriverError> {
-        let path = "/flavors/detail?limit=1000";
-        self.session.list("list-flavors", path, |flavor: &Flavor| &flavor.id).await
+        let path = "/flavors/detail";
+        let mut all = self.session.list("list-flavors", path, |flavor: &Flavor| &flavor.id).await?;
+        let mut seen = HashSet::new();
+        all.retain(|flavor| seen.insert(flavor.id.clone()));
+        Ok(all)
     }
 
     async fn terms(&self, machine: &str) -> Result<Terms, DriverError> {
@@ -203,12 +206,13 @@ impl Cloud for OpenStack {
     /// nova begins with the newest, so that a server which is made meanwhile is in no later page. While it builds one it may
     /// list it twice.
     async fn machines(&self) -> Result<Vec<Machine>, DriverError> {
-        let path = "/servers/detail?limit=1000";
+        let path = "/servers/detail";
         let servers = self.session.list("list-servers", path, |server: &Server| &server.id).await?;
+        // Before duplicates are dropped: one of them may say that the server's cell is down.
+        let machines: Vec<_> =
+            servers.into_iter().map(Server::machine).collect::<Result<_, _>>()?;
         let mut seen = HashSet::new();
-        let oldest_first = servers.into_iter().rev();
-        let each_once = oldest_first.filter(|server| seen.insert(server.id.clone()));
-        each_once.map(Server::machine).collect()
+        Ok(machines.into_iter().rev().filter(|machine| seen.insert(machine.id.clone())).collect())
     }
 
     async fn machine(&self, id: &str) -> Result<Machine, DriverError> {
@@ -248,6 +252,8 @@ impl Cloud for OpenStack {
             fault: None,
             addresses: Vec::new(),
             taken_back: false,
+            token: None,
+            disk_mib: 0,
         })
     }
 
@@ -265,6 +271,15 @@ impl Cloud for OpenStack {
     }
 
     async fn reboot(&self, id: &str) -> Result<(), DriverError> {
+        self.change("reboot-server", id, json!({ "reboot": { "type": "HARD" } })).await
+    }
+
+    fn has_graceful_reboot(&self) -> bool {
+        true
+    }
+
+    /// nova falls back to a hard reboot if the guest does not respond.
+    async fn reboot_gracefully(&self, id: &str) -> Result<(), DriverError> {
         self.change("reboot-server", id, json!({ "reboot": { "type": "SOFT" } })).await
     }
 

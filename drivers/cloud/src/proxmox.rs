@@ -285,6 +285,8 @@ impl Cloud for Proxmox {
             fault: None,
             addresses: Vec::new(),
             taken_back: false,
+            token: None,
+            disk_mib: 0,
         })
     }
 

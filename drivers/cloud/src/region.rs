@@ -154,6 +154,8 @@ mod tests {
             fault: None,
             addresses: Vec::new(),
             taken_back: false,
+            token: None,
+            disk_mib: 0,
         }
     }
 

@@ -17,7 +17,7 @@ use std::{
     time::Duration,
 };
 
-use drivers::DriverError;
+use drivers::{DriverError, ErrorKind};
 
 use crate::{Cloud, Credentials, Machine, Problem, Secret, State};
 use fault::Chance;
@@ -83,6 +83,16 @@ impl Simulated {
     /// Has listings lack each new machine for so long.
     pub fn list_late(&self, by: Duration) {
         lock(&self.world).late = by;
+    }
+
+    /// Makes listings empty, or complete again. Each machine can still be asked for by its id.
+    pub fn hide_machines(&self, hides: bool) {
+        lock(&self.world).hides_machines = hides;
+    }
+
+    /// Refuses every resize to this machine type.
+    pub fn refuse_resize(&self, machine: &str, kind: ErrorKind) {
+        lock(&self.world).refused_types.insert(machine.to_owned(), kind);
     }
 
     /// Has something left of each machine that is deleted, which costs money until it is deleted too.

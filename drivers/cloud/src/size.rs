@@ -37,6 +37,7 @@ impl Size {
             shared: false,
             arm: false,
             spot_price_micros_per_hour: 0,
+            disk_mib: 0,
         }
     }
 }

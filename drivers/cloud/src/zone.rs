@@ -1,10 +1,12 @@
 //! A zone of a provider as a host: its instances are machines that are rented, each of them once.
 
 mod adopt;
+mod expected;
 mod look;
 mod memory;
 mod rent;
 mod run;
+mod start;
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -16,15 +18,16 @@ use std::{
 use async_trait::async_trait;
 use domain::{
     Fence,
-    host::{Capability, Capacity},
+    host::{Capability, Capacity, Shortage},
     id::{BootId, ClusterId, PoolId, VmId},
     instance::Ended,
     name::Name,
     region::Offer,
+    rental::MachineRecord,
 };
 use drivers::{
-    Adoptable, Aside, Driver, DriverError, ErrorKind, FOREIGN_MAX, Foreign, Inventory, Market,
-    Observation, Order, Orphan, Overview, Owner, Ownership, Usage,
+    Adoptable, Aside, Driver, DriverError, ErrorKind, ExpectedMachine, FOREIGN_MAX, Foreign,
+    Inventory, Market, Observation, Order, Orphan, Overview, Owner, Ownership, Usage,
 };
 use newtype_uuid::GenericUuid;
 use tokio::sync::broadcast;
@@ -119,7 +122,7 @@ impl Driver for ZoneDriver {
 
     async fn reboot(&self, vm: VmId, fence: Fence) -> Result<(), DriverError> {
         self.memory.claim(vm, fence)?;
-        self.restart(vm).await
+        self.restart(vm, true).await
     }
 
     /// Guests are never paused here.
@@ -239,5 +242,34 @@ impl Market for ZoneDriver {
 
     fn has_taken_back(&self, vm: VmId) -> bool {
         self.memory.of(vm, |trace| trace.taken_back && matches!(trace.place, Place::Gone(_)))
+    }
+
+    fn expect_machines(&self, machines: BTreeMap<VmId, ExpectedMachine>) {
+        self.memory.expect_machines(machines);
+    }
+
+    fn machine(&self, vm: VmId) -> Option<MachineRecord> {
+        let id = self.memory.id(vm)?;
+        self.memory.of(vm, |trace| trace.record.clone()).filter(|record| record.id == id)
+    }
+
+    fn notice(&self, vm: VmId) -> Option<String> {
+        self.memory.of(vm, |trace| match trace.guest.up {
+            true => trace.guest.resize_refusal.clone(),
+            false => trace.guest.stop_reason.clone(),
+        })
+    }
+
+    fn shortage(&self, refusal: &DriverError) -> Option<Shortage> {
+        if refusal.kind == ErrorKind::Quota {
+            return Some(Shortage::Quota);
+        }
+        let is_full = refusal.kind == ErrorKind::Capacity && self.cloud().is_zone_full(refusal);
+        is_full.then_some(Shortage::Zone)
+    }
+
+    async fn reboot_gracefully(&self, vm: VmId, fence: Fence) -> Result<(), DriverError> {
+        self.memory.claim(vm, fence)?;
+        self.restart(vm, false).await
     }
 }

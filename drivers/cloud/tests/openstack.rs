@@ -273,7 +273,7 @@ async fn what_is_refused_has_a_reason() {
     let wanted = account.wanted(1, "enormous");
     let made = rent(&**cloud, &wanted).await.unwrap();
     let broken = account.until(&made.id, State::Broken).await;
-    assert!(broken.fault.unwrap().contains("No valid host"));
+    assert_eq!(broken.fault.unwrap().cause, cloud::Cause::Capacity);
     assert_eq!((broken.key, broken.zone), (Some(wanted.key), wanted.zone));
     cloud.delete(&wanted.key, Some(&made.id)).await.unwrap();
     account.until_gone(wanted.key).await;

@@ -4,6 +4,7 @@
 use std::{path::PathBuf, process::Stdio};
 
 use cloud::{Cloud, Key, Machine, Simulated, State};
+use drivers::ErrorKind;
 use tempfile::TempDir;
 use tokio::process::Command;
 
@@ -167,11 +168,26 @@ async fn a_vm_gets_a_rented_machine_when_own_hosts_take_it_no_more() {
     };
     let first = driver().await.unwrap();
     let number: usize = first.trim_start_matches('n').parse().unwrap();
+    // The next driver finds the machine in no listing, and has to ask for its id.
+    cloud.hide_machines(true);
     lab.cluster.stop_node(number - 1).await;
     until("another driver", async || driver().await.is_some_and(|node| node != first)).await;
     shell.check("vm get web", 0, "running").await;
     shell.check("vm reboot web", 0, "").await;
+    cloud.hide_machines(false);
     assert_eq!(cloud.billed().len(), 1);
+
+    // The provider refuses a resize: the guest runs again, on the machine that it had.
+    cloud.refuse_resize("medium-2", ErrorKind::Permanent);
+    for (line, said) in [
+        ("vm update web --vcpus 2", ""),
+        ("vm reboot web", ""),
+        ("vm get web", "running"),
+        ("vm get web", "still runs on machine type small-1"),
+        ("vm get web", "0.012/h"),
+    ] {
+        shell.check(line, 0, said).await;
+    }
 
     shell.check("vm delete web --yes", 0, "").await;
     assert_eq!(cloud.billed().len(), 0, "what nobody wants costs nothing");
@@ -201,6 +217,8 @@ async fn a_machine_that_is_there_is_adopted() {
         fault: None,
         addresses: Vec::new(),
         taken_back: false,
+        token: None,
+        disk_mib: 0,
     };
     cloud.rent_elsewhere(theirs("m-1", "Old_Web", "medium-2"));
     cloud.rent_elsewhere(theirs("m-2", "odd", "unknown-9"));

@@ -91,6 +91,8 @@ fn zone(state: &State, provider: &Provider, host: &Host) -> Option<v1::Zone> {
         region.offers.iter().filter(|offer| offer.spot_price_micros_per_hour > 0).count()
     });
     let closed = zone.closed.keys().filter(|machine| zone.is_closed(machine, state.now_ms));
+    let unpriced = || (priced == 0).then(|| "no machine type has a known price".to_owned());
+    let offers_failure = region.and_then(|region| region.failure.clone().or_else(unpriced));
     let lacks = Capability::ALL.into_iter().filter(|it| !host.can(*it));
     Some(v1::Zone {
         host: host.name.to_string(),
@@ -102,6 +104,8 @@ fn zone(state: &State, provider: &Provider, host: &Host) -> Option<v1::Zone> {
         closed: closed.cloned().collect(),
         lacks: lacks.map(|it| it.as_str().to_owned()).collect(),
         spot_types: u32::try_from(spot).unwrap_or(u32::MAX),
+        refusal: zone.refusal(state.now_ms).unwrap_or_default().to_owned(),
+        offers_failure: offers_failure.unwrap_or_default(),
     })
 }
 

@@ -42,7 +42,7 @@ pub fn vm(state: &State, vm: &Vm) -> v1::Vm {
         etag: vm.revision.as_u64(),
         macs: vm.card_macs().iter().map(ToString::to_string).collect(),
         addresses: instance.map(|instance| addresses(instance)).unwrap_or_default(),
-        rental: instance.and_then(|it| it.rental.as_ref()).map(|it| rental(state, it)),
+        rental: instance.and_then(|it| it.current_rental()).map(|it| rental(state, &it)),
         adopted: vm.is_taken_over(),
     }
 }

@@ -2413,8 +2413,12 @@ export interface components {
              * @description Machine types of the region whose price is known.
              */
             machineTypes?: number;
+            /** @description Why the region's machine types cannot be read, or why it has none; empty if it has some and they can be read. */
+            offersFailure?: string;
             /** @description When the prices were set or read, RFC 3339; empty if none are known. */
             pricedAt?: string;
+            /** @description Why the provider refused a machine type that is closed; empty if none is. */
+            refusal?: string;
             region?: string;
             /**
              * Format: uint32

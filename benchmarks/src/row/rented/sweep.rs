@@ -91,6 +91,8 @@ fn zone(state: &State) -> Result<ZoneDriver> {
             fault: None,
             addresses: Vec::new(),
             taken_back: false,
+            token: None,
+            disk_mib: 0,
         });
     }
     let region = Arc::new(RentedRegion::new(Arc::new(cloud)));
@@ -167,6 +169,7 @@ fn offer() -> Command {
         shared: false,
         arm: false,
         spot_price_micros_per_hour: 0,
+        disk_mib: 0,
     };
     let (provider, region) = (id(1), REGION.to_owned());
     let offers = vec![offer];

@@ -4,7 +4,7 @@ use domain::region::Offer;
 use serde::Deserialize;
 
 use super::query::is_burstable;
-use crate::{Examined, Key, Machine, State};
+use crate::{Cause, Examined, Key, Machine, Reason, State};
 
 /// How EC2 writes a list.
 #[derive(Default, Deserialize)]
@@ -81,6 +81,7 @@ impl Type {
             arm: self.processor_info.supported_architectures.item.iter().any(|of| of == "arm64"),
             machine: self.instance_type,
             spot_price_micros_per_hour,
+            disk_mib: 0,
         }
     }
 }
@@ -165,7 +166,7 @@ pub(super) struct Instance {
     instance_type: String,
     instance_state: Named,
     placement: Placement,
-    state_reason: Option<Reason>,
+    state_reason: Option<StateReason>,
     #[serde(default = "List::default")]
     tag_set: List<Tag>,
     ip_address: Option<String>,
@@ -232,7 +233,7 @@ struct Placement {
 }
 
 #[derive(Deserialize)]
-struct Reason {
+struct StateReason {
     #[serde(default)]
     code: String,
     #[serde(default)]
@@ -241,6 +242,22 @@ struct Reason {
 
 /// Why EC2 has ended a spot machine that it took back.
 const TAKEN_BACK: &str = "Server.SpotInstanceTermination";
+
+impl StateReason {
+    /// Why a machine in this state does not run. None if its guest shut it down.
+    fn reason(self, state: State) -> Option<Reason> {
+        let cause = match (state, self.code.as_str()) {
+            (State::Running | State::Changing | State::Broken, _)
+            | (_, "" | "Client.InstanceInitiatedShutdown") => return None,
+            (_, "Client.UserInitiatedShutdown") => Cause::User,
+            (_, "Server.InsufficientInstanceCapacity" | TAKEN_BACK) => Cause::Capacity,
+            (State::Stopped, code) if !code.starts_with("Server.") => return None,
+            (State::Stopped | State::Ended, _) => Cause::Other,
+        };
+        let message = if self.message.is_empty() { self.code } else { self.message };
+        Some(Reason::new(cause, message))
+    }
+}
 
 #[derive(Default, Deserialize)]
 struct Tag {
@@ -261,9 +278,8 @@ impl From<Instance> for Machine {
             "terminated" => State::Ended,
             _ => State::Changing,
         };
-        // A machine that EC2 could not make is ended at once, and says here why.
-        let fault = of.state_reason.filter(|_| state == State::Ended);
-        let taken_back = fault.as_ref().is_some_and(|reason| reason.code == TAKEN_BACK);
+        let is_taken = of.state_reason.as_ref().is_some_and(|reason| reason.code == TAKEN_BACK);
+        let taken_back = is_taken && state == State::Ended;
         let addresses = [of.ip_address, of.ipv6_address, of.private_ip_address];
         // "Launch more like this" copies the tags.
         let token = &of.client_token;
@@ -274,11 +290,13 @@ impl From<Instance> for Machine {
             key,
             zone: of.placement.availability_zone,
             state,
-            fault: fault.map(|reason| reason.message),
+            fault: of.state_reason.and_then(|reason| reason.reason(state)),
             addresses: addresses.into_iter().flatten().filter_map(|at| at.parse().ok()).collect(),
             id: of.instance_id,
             machine: of.instance_type,
             taken_back,
+            token: Some(of.client_token).filter(|token| !token.is_empty()),
+            disk_mib: 0,
         }
     }
 }

@@ -8,6 +8,17 @@ pub(super) const KEY: &str = "aws_access_key_id";
 pub(super) const SECRET: &str = "aws_secret_access_key";
 pub(super) const TOKEN: &str = "aws_session_token";
 
+/// Fields with which AWS' own tools act as a role or get other keys. To ignore them could rent in the wrong account.
+const UNSUPPORTED: [&str; 7] = [
+    "role_arn",
+    "aws_role_arn",
+    "sso_session",
+    "sso_start_url",
+    "credential_process",
+    "web_identity_token_file",
+    "aws_web_identity_token_file",
+];
+
 type Fields = BTreeMap<String, String>;
 
 /// Reads a file; `profile` chooses the section of a credentials file.
@@ -20,6 +31,10 @@ pub(crate) fn read(text: &str, profile: &str) -> Result<Credentials, Problem> {
         let mut values = names.iter().filter_map(|name| found.get(*name));
         values.find(|value| !value.is_empty()).cloned()
     };
+    if let Some(name) = UNSUPPORTED.into_iter().find(|name| first(&[name]).is_some()) {
+        let why = "is not supported: use a profile with only the access key of an IAM user in the account that is to pay";
+        return Err(problem(name, why));
+    }
     let temporary = first(&[KEY]).is_some_and(|key| key.starts_with("ASIA"));
     let mut fields = BTreeMap::new();
     for (name, needed) in [(KEY, true), (SECRET, true), (TOKEN, temporary)] {

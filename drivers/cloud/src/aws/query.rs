@@ -95,7 +95,7 @@ pub(super) fn types(names: &[&str]) -> Query {
 /// What spot machines of these types cost from `now` on, in each zone. One that runs Linux in a VPC goes by either name.
 pub(super) fn spot_prices(names: &[&str], now: Timestamp) -> Query {
     let query = Query::ask("DescribeSpotPriceHistory")
-        .with("StartTime", now)
+        .with("StartTime", now.strftime("%Y-%m-%dT%H:%M:%SZ"))
         .with("ProductDescription.1", "Linux/UNIX")
         .with("ProductDescription.2", "Linux/UNIX (Amazon VPC)");
     query.only(1, "instance-type", names)

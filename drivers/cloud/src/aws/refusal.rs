@@ -5,6 +5,10 @@ use drivers::{DriverError, ErrorKind};
 use super::{answer::Refusal, query::Query};
 use crate::http::Answer;
 
+const UNVERIFIED: &str = "PendingVerification";
+const NO_ADDRESSES: &str = "InsufficientFreeAddressesInSubnet";
+const NO_SPOT_ROLE: &str = "AuthFailure.ServiceLinkedRoleCreationNotPermitted";
+
 /// Codes whose status says something else. Those for "slower" the HTTP layer knows.
 const CODES: [(&str, ErrorKind); 34] = [
     ("AuthFailure", ErrorKind::Auth),
@@ -14,14 +18,13 @@ const CODES: [(&str, ErrorKind); 34] = [
     ("IncompleteSignature", ErrorKind::Auth),
     ("InvalidClientTokenId", ErrorKind::Auth),
     ("MissingAuthenticationToken", ErrorKind::Auth),
-    ("PendingVerification", ErrorKind::Auth),
     ("RequestExpired", ErrorKind::Auth),
     ("SignatureDoesNotMatch", ErrorKind::Auth),
     ("UnauthorizedOperation", ErrorKind::Auth),
     ("AccessDenied", ErrorKind::Auth),
     // The zone has no such machine, now or ever: another zone or type may do.
     ("InsufficientCapacity", ErrorKind::Capacity),
-    ("InsufficientFreeAddressesInSubnet", ErrorKind::Capacity),
+    (NO_ADDRESSES, ErrorKind::Capacity),
     ("InsufficientInstanceCapacity", ErrorKind::Capacity),
     ("InsufficientVolumeCapacity", ErrorKind::Capacity),
     ("SpotMaxPriceTooLow", ErrorKind::Capacity),
@@ -44,6 +47,8 @@ const CODES: [(&str, ErrorKind); 34] = [
     ("IdempotentInstanceTerminated", ErrorKind::Capacity),
     ("InvalidInstanceID.NotFound", ErrorKind::NotFound),
     ("OptInRequired", ErrorKind::Permanent),
+    // The first launches of an account in a region wait for a check by AWS, usually for minutes.
+    (UNVERIFIED, ErrorKind::Transient),
 ];
 
 /// The meaning of an answer that is no success, or cannot be read.
@@ -52,13 +57,37 @@ pub(super) fn refused(query: &Query, answer: &Answer) -> DriverError {
     let said = quick_xml::de::from_str::<Refusal>(&text).unwrap_or_default().said();
     let message = explained(query, &said.code, &said.message);
     let error = answer.refusal(query.changes, &CODES, &said.code, &message);
-    match said.code.as_str() {
-        // The credentials are good, and other VMs need other rights: the provider stays open.
-        "UnauthorizedOperation" | "AccessDenied" if query.changes => {
-            DriverError::new(ErrorKind::Permanent, error.message)
-        }
-        _ => error,
+    if error.kind != ErrorKind::Auth {
+        return error;
     }
+    // `Auth` closes the provider for all VMs. If in doubt, the next listing shows whether the credentials are good.
+    let kind = match said.code.as_str() {
+        "AuthFailure" if said.message.contains("Not authorized for image") => ErrorKind::Permanent,
+        _ if !query.changes || answer.status == 401 => return error,
+        "InvalidClientTokenId"
+        | "SignatureDoesNotMatch"
+        | "ExpiredToken"
+        | "ExpiredTokenException"
+        | "Blocked" => return error,
+        "AuthFailure" if said.message.contains("validate the provided access credentials") => {
+            return error;
+        }
+        "" | "IncompleteSignature" | "MissingAuthenticationToken" | "RequestExpired" => {
+            ErrorKind::Transient
+        }
+        _ => ErrorKind::Permanent,
+    };
+    answer.refusal(query.changes, &[(said.code.as_str(), kind)], &said.code, &message)
+}
+
+/// Whether AWS refuses to launch machines until it has verified the account.
+pub(super) fn is_unverified(error: &DriverError) -> bool {
+    error.message.contains(UNVERIFIED)
+}
+
+/// Whether the zone's subnet has no address for another machine.
+pub(super) fn is_subnet_full(error: &DriverError) -> bool {
+    error.message.contains(NO_ADDRESSES)
 }
 
 /// AWS' words, or our own where these do not tell what to do.
@@ -70,6 +99,7 @@ fn explained(query: &Query, code: &str, message: &str) -> String {
             let asked = format!("{}:{}", query.service, query.action);
             format!("the right {} is missing", named.unwrap_or(&asked))
         }
+        NO_SPOT_ROLE => "the account has no role for spot machines, and the credentials may not create it; run `aws iam create-service-linked-role --aws-service-name spot.amazonaws.com`".to_owned(),
         "VPCIdNotSpecified" | "DefaultVpcDoesNotExist" | "MissingInput" => {
             "the region, or the zone, has no default network; make one in the VPC console"
                 .to_owned()

@@ -15,7 +15,7 @@ use super::{
     query::{self, Query},
     refusal,
 };
-use crate::{Key, Machine, State, Wanted, http::Answer};
+use crate::{Cause, Key, Machine, Reason, State, Wanted, http::Answer};
 
 const INSTANCES: &str = include_str!("tests/instances.xml");
 const IMAGE: &str = r"<DescribeImagesResponse><imagesSet><item><imageId>ami-1</imageId>
@@ -196,11 +196,14 @@ fn reads_machines_ours_and_others() {
         fault: None,
         addresses: vec!["203.0.113.5".parse().unwrap(), "172.31.0.5".parse().unwrap()],
         taken_back: false,
+        token: Some(key().to_string()),
+        disk_mib: 0,
     };
     let other = |id: &str, state| Machine {
         id: id.to_owned(),
         name: String::new(),
         key: None,
+        token: None,
         state,
         addresses: Vec::new(),
         ..ours.clone()
@@ -209,10 +212,17 @@ fn reads_machines_ours_and_others() {
     let spot = "Server.SpotInstanceTermination: Spot instance termination.".to_owned();
     let expected = [
         ours.clone(),
-        Machine { fault: Some(full), ..other("i-2", State::Ended) },
+        Machine { fault: Some(Reason::new(Cause::Capacity, full)), ..other("i-2", State::Ended) },
         other("i-3", State::Changing),
-        other("i-4", State::Stopped),
-        Machine { fault: Some(spot), taken_back: true, ..other("i-5", State::Ended) },
+        Machine {
+            fault: Some(Reason::new(Cause::User, "User initiated shutdown")),
+            ..other("i-4", State::Stopped)
+        },
+        Machine {
+            fault: Some(Reason::new(Cause::Capacity, spot)),
+            taken_back: true,
+            ..other("i-5", State::Ended)
+        },
     ];
     assert_eq!(machines.collect::<Vec<_>>(), expected);
     let none = "<DescribeInstancesResponse><reservationSet/></DescribeInstancesResponse>";
@@ -309,7 +319,7 @@ fn tells_what_a_refusal_means() {
     check(&run, 400, "VPCIdNotSpecified", "None.", ErrorKind::Permanent, "default network");
     check(&start, 400, "InvalidInstanceID.NotFound", "None.", ErrorKind::NotFound, "None");
     check(&start, 400, "IncorrectInstanceState", "Ending.", ErrorKind::Conflict, "Ending");
-    check(&start, 400, "RequestExpired", "Has expired.", ErrorKind::Auth, "expired");
+    check(&query::instances(), 400, "RequestExpired", "Has expired.", ErrorKind::Auth, "expired");
     check(&start, 401, "AuthFailure", "Not valid.", ErrorKind::Auth, "credentials");
     let identity = query::identity();
     check(&identity, 403, "InvalidClientTokenId", "Not valid.", ErrorKind::Auth, "credentials");

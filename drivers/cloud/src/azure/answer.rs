@@ -3,7 +3,7 @@
 use drivers::{DriverError, ErrorKind};
 use serde::{Deserialize, de::DeserializeOwned};
 
-use crate::http::Answer;
+use crate::{Cause, http::Answer};
 
 /// Codes whose status says something else, or that come with an operation and have none.
 const CODES: [(&str, ErrorKind); 31] = [
@@ -97,6 +97,13 @@ impl Fault {
         let kind = known.map_or(ErrorKind::Permanent, |(_, kind)| *kind);
         DriverError::new(kind, format!("the cloud answers {}: {}", self.code, self.explained()))
     }
+}
+
+/// Classifies the code with which a machine's provisioning has failed.
+pub(super) fn cause(code: &str, message: &str) -> Cause {
+    let kind = Fault { code: code.to_owned(), message: message.to_owned() }.error().kind;
+    let causes = [(ErrorKind::Capacity, Cause::Capacity), (ErrorKind::Quota, Cause::Quota)];
+    causes.into_iter().find(|(of, _)| *of == kind).map_or(Cause::Other, |(_, cause)| cause)
 }
 
 /// Makes a refusal an error.

@@ -4,8 +4,8 @@ use std::{collections::BTreeMap, net::IpAddr};
 
 use serde::Deserialize;
 
-use super::ending::is_machine;
-use crate::{Key, Machine, State, adopting::is_adopted};
+use super::{answer::cause, ending::is_machine};
+use crate::{Cause, Key, Machine, Reason, State, adopting::is_adopted};
 
 /// The tag with the zone, for what has none of its own.
 pub(super) const ZONE: &str = "novacron-zone";
@@ -98,9 +98,11 @@ impl<P> Resource<P> {
             zone: self.zone(),
             machine: String::new(),
             state: State::Broken,
-            fault: Some("the machine is gone, and this is left of it".to_owned()),
+            fault: Some(Reason::new(Cause::Other, "the machine is gone, and this is left of it")),
             addresses: Vec::new(),
             taken_back: false,
+            token: None,
+            disk_mib: 0,
         }
     }
 }
@@ -132,6 +134,8 @@ impl Resource<Vm> {
             fault,
             addresses,
             taken_back: self.properties.is_evicted(),
+            token: None,
+            disk_mib: 0,
             ..self.leftover()
         }
     }
@@ -161,9 +165,9 @@ impl Vm {
         self.priority == "Spot" && self.state() == State::Stopped && power == Some("deallocated")
     }
 
-    fn fault(&self) -> Option<String> {
+    fn fault(&self) -> Option<Reason> {
         let (code, status) = self.said("ProvisioningState/failed/")?;
-        Some(format!("{code}: {}", status.message))
+        Some(Reason::new(cause(code, &status.message), format!("{code}: {}", status.message)))
     }
 }
 
@@ -226,7 +230,7 @@ mod tests {
             assert_eq!(found.taken_back, taken_back, "{priority} {power}");
         }
         let failed = machine("Failed", "", "/AllocationFailed");
-        assert_eq!(failed.fault.as_deref(), Some("AllocationFailed: So it is."));
+        assert_eq!(failed.fault, Some(Reason::new(Cause::Capacity, "AllocationFailed: So it is.")));
         assert_eq!(
             (failed.id.as_str(), failed.zone.as_str()),
             ("/subscriptions/s", "westeurope-2")

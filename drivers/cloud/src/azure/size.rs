@@ -50,6 +50,7 @@ impl Sku {
             shared: self.name.starts_with("Standard_B"),
             arm: find("CpuArchitectureType") == Some("Arm64"),
             spot_price_micros_per_hour,
+            disk_mib: 0,
         })
     }
 }

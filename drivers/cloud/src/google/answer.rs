@@ -110,6 +110,7 @@ impl MachineType {
             arm: self.architecture == "ARM64",
             machine: self.name,
             spot_price_micros_per_hour: 0,
+            disk_mib: 0,
         }
     }
 }
@@ -239,6 +240,8 @@ impl From<Instance> for Machine {
             addresses,
             name: of.name,
             taken_back: is_rented && of.scheduling.is_spot() && state == State::Stopped,
+            token: None,
+            disk_mib: 0,
         }
     }
 }

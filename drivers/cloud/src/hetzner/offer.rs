@@ -65,6 +65,7 @@ impl ServerType {
             shared: self.cpu_type == "shared",
             arm: self.architecture == "arm",
             spot_price_micros_per_hour: 0,
+            disk_mib: self.disk_mib().try_into().ok()?,
         })
     }
 
@@ -132,6 +133,7 @@ mod tests {
                 shared: false,
                 arm: false,
                 spot_price_micros_per_hour: 0,
+                disk_mib: 76_293,
             });
             assert_eq!(offer, expected, "{locations} {currency}");
         }

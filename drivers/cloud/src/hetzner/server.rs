@@ -67,7 +67,7 @@ struct PrivateNet {
 
 impl Server {
     pub(super) fn machine(self) -> Machine {
-        let (state, key) = (self.state(), self.key());
+        let (state, key, disk_mib) = (self.state(), self.key(), self.disk_mib());
         let public = [&self.public_net.ipv4, &self.public_net.ipv6].into_iter().flatten();
         let public = public.filter_map(|address| host(&address.ip));
         let private = self.private_net.iter().filter_map(|net| net.ip);
@@ -82,6 +82,8 @@ impl Server {
             fault: None,
             addresses,
             taken_back: false,
+            token: None,
+            disk_mib,
         }
     }
 
@@ -93,9 +95,12 @@ impl Server {
         let both =
             || "the protection at Hetzner: it stays; remove it there before you delete the VM";
         let lost = volumes.chain(protected.then(|| both().to_owned())).collect();
+        Examined { disk_mib: self.disk_mib(), protected, lost, obstacles: Vec::new() }
+    }
+
+    fn disk_mib(&self) -> u32 {
         let disk_mib = u64::from(self.primary_disk_size) * 1_000_000_000 / (1 << 20);
-        let disk_mib = u32::try_from(disk_mib).unwrap_or(u32::MAX);
-        Examined { disk_mib, protected, lost, obstacles: Vec::new() }
+        u32::try_from(disk_mib).unwrap_or(u32::MAX)
     }
 
     fn state(&self) -> State {

@@ -244,6 +244,13 @@ async fn a_taken_name_leads_to_the_machine() {
 }
 
 #[tokio::test]
+async fn a_forced_reboot_resets_the_server() {
+    let (stand, cloud) = Stand::start(&[], &[]).await;
+    cloud.reboot("3").await.unwrap();
+    assert_eq!(stand.changes(), ["POST /v1/servers/3/actions/reset"]);
+}
+
+#[tokio::test]
 async fn a_disk_has_to_fit() {
     let (stand, cloud) = Stand::start(&[], &[]).await;
     let error = cloud.create(&wanted(80 << 10)).await.unwrap_err();

@@ -5,6 +5,7 @@ use domain::{limit::LABELS_MAX, vm::Phase};
 use drivers::{DriverError, ErrorKind};
 
 use crate::{
+    Cause, Reason,
     machine::{Key, Machine, State, Wanted},
     size::Size,
 };
@@ -46,6 +47,7 @@ pub(super) fn size(machine: &str) -> Result<Size, DriverError> {
 pub(super) fn machine(vm: v1::Vm, is_given_up: bool) -> Machine {
     let spec = vm.spec.unwrap_or_default();
     let state = if is_given_up { State::Broken } else { state(&vm.phase) };
+    let cause = if is_given_up { Cause::Capacity } else { Cause::Other };
     Machine {
         // A clone has the labels of its origin.
         key: Key::read(|tag| spec.labels.get(tag).map(String::as_str))
@@ -53,11 +55,13 @@ pub(super) fn machine(vm: v1::Vm, is_given_up: bool) -> Machine {
         zone: vm.project,
         machine: Size { vcpus: spec.vcpus, memory_mib: spec.memory_mib }.to_string(),
         state,
-        fault: (state == State::Broken).then_some(vm.message),
+        fault: (state == State::Broken).then(|| Reason::new(cause, vm.message)),
         addresses: vm.addresses.iter().filter_map(|address| address.parse().ok()).collect(),
         id: vm.id,
         name: vm.name,
         taken_back: false,
+        token: None,
+        disk_mib: 0,
     }
 }
 
@@ -142,6 +146,8 @@ mod tests {
                 fault: None,
                 addresses: vec!["10.0.0.7".parse().unwrap()],
                 taken_back: false,
+                token: None,
+                disk_mib: 0,
             };
             let clone = v1::Vm { name: "copy".to_owned(), ..vm.clone() };
             assert_eq!(machine(clone, false).key, None, "it is a person's");
@@ -163,18 +169,19 @@ mod tests {
 
     #[test]
     fn a_vm_of_a_silent_host_is_not_gone() {
-        let check = |phase: &str, is_given_up: bool, expected: State, fault: Option<&str>| {
+        let check = |phase: &str, is_given_up: bool, expected: State, cause: Option<Cause>| {
             let (phase, message) = (phase.to_owned(), "why".to_owned());
             let machine = machine(v1::Vm { phase, message, ..Default::default() }, is_given_up);
-            assert_eq!((machine.state, machine.fault.as_deref()), (expected, fault));
+            let fault = cause.map(|cause| Reason::new(cause, "why"));
+            assert_eq!((machine.state, machine.fault), (expected, fault));
             assert_eq!(machine.key, None);
         };
         check("unknown", false, State::Changing, None);
         check("pending", false, State::Changing, None);
-        check("pending", true, State::Broken, Some("why"));
+        check("pending", true, State::Broken, Some(Cause::Capacity));
         check("migrating", false, State::Running, None);
         check("stopped", false, State::Stopped, None);
-        check("failed", false, State::Broken, Some("why"));
+        check("failed", false, State::Broken, Some(Cause::Other));
         check("deleting", false, State::Changing, None);
         check("of a later release", false, State::Changing, None);
     }

@@ -58,7 +58,11 @@ impl Session {
         answer::parse(&self.ask(&call).await?, false)
     }
 
-    /// Asks nova for all pages of a list. `path` has a query.
+    /// Asks nova for all pages of a list.
+    ///
+    /// nova names the servers of a cell that is down only if the request has no parameter, not even `limit` or `marker`.
+    /// Other pages silently lack them. So a list of several pages ends with the first one again, in case a cell failed
+    /// meanwhile, and may have items twice.
     pub(super) async fn list<T: DeserializeOwned>(
         &self,
         name: &'static str,
@@ -66,14 +70,21 @@ impl Session {
         id: fn(&T) -> &str,
     ) -> Result<Vec<T>, DriverError> {
         let mut all: Vec<T> = Vec::new();
-        for _ in 0..PAGES_MAX {
-            let marker = all.last().map(|last| format!("&marker={}", id(last)));
-            let path = format!("{path}{}", marker.unwrap_or_default());
-            let page: Page<T> = self.get(name, Service::Compute, path).await?;
+        for number in 0..PAGES_MAX {
+            let marker = all.last().map(|last| format!("?marker={}", id(last)));
+            let query = marker.unwrap_or_default();
+            let page: Page<T> = self.get(name, Service::Compute, format!("{path}{query}")).await?;
             all.extend(page.items);
-            if page.next.is_empty() {
+            if !page.next.is_empty() {
+                continue;
+            }
+            if number == 0 {
                 return Ok(all);
             }
+            // In front, since the newest come first.
+            let mut again: Page<T> = self.get(name, Service::Compute, path).await?;
+            again.items.extend(all);
+            return Ok(again.items);
         }
         Err(DriverError::new(ErrorKind::Protocol, format!("nova's answers to {name} do not end")))
     }

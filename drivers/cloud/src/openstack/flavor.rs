@@ -38,6 +38,7 @@ impl Flavor {
             shared: false,
             arm,
             spot_price_micros_per_hour: 0,
+            disk_mib: self.disk.saturating_mul(1024),
         })
         .filter(|_| !self.is_disabled)
     }

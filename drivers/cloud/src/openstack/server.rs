@@ -5,7 +5,7 @@ use std::{collections::BTreeMap, net::IpAddr};
 use drivers::{DriverError, ErrorKind};
 use serde::Deserialize;
 
-use crate::{Examined, Key, Machine, State};
+use crate::{Cause, Examined, Key, Machine, Reason, State};
 
 /// What nova says of a server.
 #[derive(Deserialize)]
@@ -20,6 +20,9 @@ pub(super) struct Server {
     #[serde(default)]
     addresses: BTreeMap<String, Vec<Address>>,
     flavor: Option<Flavor>,
+    /// An object, or an empty text if it boots from a volume.
+    #[serde(default)]
+    image: serde_json::Value,
     #[serde(rename = "OS-EXT-AZ:availability_zone")]
     zone: Option<String>,
     #[serde(rename = "OS-EXT-STS:task_state")]
@@ -51,11 +54,30 @@ struct Address {
 #[derive(Deserialize)]
 struct Flavor {
     original_name: String,
+    /// GiB.
+    #[serde(default)]
+    disk: u32,
 }
 
 #[derive(Deserialize)]
 struct Fault {
     message: String,
+}
+
+impl Fault {
+    /// nova gives no code that tells a full cloud from other failures.
+    fn reason(self) -> Reason {
+        let text = self.message.to_ascii_lowercase();
+        let cause = if text.contains("quota") {
+            Cause::Quota
+        } else if text.contains("no valid host") || text.contains("insufficient compute resources")
+        {
+            Cause::Capacity
+        } else {
+            Cause::Other
+        };
+        Reason::new(cause, self.message)
+    }
 }
 
 /// nova's number for a guest that is shut down.
@@ -73,6 +95,8 @@ impl Server {
         let key = Key::read(|name| self.metadata.get(name).map(String::as_str));
         // A type that is not confirmed is none: whoever wants it asks for it again, and that confirms it.
         let flavor = self.flavor.filter(|_| self.status != "VERIFY_RESIZE");
+        let on_flavors_disk = flavor.as_ref().filter(|_| self.image.is_object());
+        let disk_mib = on_flavors_disk.map_or(0, |flavor| flavor.disk.saturating_mul(1024));
         let mut addresses: Vec<_> = self.addresses.into_values().flatten().collect();
         addresses.sort_by_key(|address| address.kind != "floating");
         Ok(Machine {
@@ -82,9 +106,11 @@ impl Server {
             zone: self.zone.unwrap_or_default(),
             machine: flavor.map(|flavor| flavor.original_name).unwrap_or_default(),
             state,
-            fault: self.fault.filter(|_| state == State::Broken).map(|fault| fault.message),
+            fault: self.fault.filter(|_| state == State::Broken).map(Fault::reason),
             addresses: addresses.into_iter().map(|address| address.addr).collect(),
             taken_back: false,
+            token: None,
+            disk_mib,
         })
     }
 

@@ -3,7 +3,7 @@
 use serde::Deserialize;
 
 use super::answer::number;
-use crate::{Key, Machine, State, Wanted, size::Size};
+use crate::{Cause, Key, Machine, Reason, State, Wanted, size::Size};
 
 /// What Proxmox VE says of a VM, and in the list of the whole cluster also of containers and nodes.
 #[derive(Clone, Deserialize)]
@@ -52,6 +52,8 @@ impl Guest {
             fault: None,
             addresses: Vec::new(),
             taken_back: false,
+            token: None,
+            disk_mib: 0,
         }
     }
 
@@ -133,7 +135,7 @@ pub(super) fn given_up(machine: Machine, key: Key, notes: &str) -> Machine {
     if !notes.contains(UNFINISHED) {
         return Machine { key, ..machine };
     }
-    let fault = Some("it was begun and never finished".to_owned());
+    let fault = Some(Reason::new(Cause::Other, "it was begun and never finished"));
     Machine { key, machine: String::new(), state: State::Broken, fault, ..machine }
 }
 

@@ -13,7 +13,7 @@ use super::{
     lock,
     world::{Entry, World},
 };
-use crate::{Account, Adopting, Cloud, Key, Machine, State, Wanted};
+use crate::{Account, Adopting, Cause, Cloud, Key, Machine, Reason, State, Wanted};
 
 /// The machine types: name, virtual CPUs, memory in MiB, millionths an hour, whether the CPUs are shared.
 const TYPES: [(&str, u32, u32, u64, bool); 5] = [
@@ -87,6 +87,7 @@ impl Cloud for Simulated {
             arm: false,
             // No CPU of these is ever spare.
             spot_price_micros_per_hour: if shared { 0 } else { price / 3 },
+            disk_mib: 0,
         };
         Ok(TYPES.map(offer).into())
     }
@@ -95,7 +96,8 @@ impl Cloud for Simulated {
         let mut world = self.enter()?;
         world.listings += 1;
         let fault = world.fault(Request::List);
-        let listed = world.entries().filter(|entry| entry.listed <= Instant::now());
+        let shows = !world.hides_machines;
+        let listed = world.entries().filter(|entry| shows && entry.listed <= Instant::now());
         let all: Vec<Machine> = listed.map(|entry| entry.machine.clone()).collect();
         match fault {
             Some(Fault::FailPage) => Err(refusal(ErrorKind::Transient)),
@@ -127,9 +129,11 @@ impl Cloud for Simulated {
                 zone: wanted.zone.clone(),
                 machine: wanted.machine.clone(),
                 state: State::Changing,
-                fault: breaks.then(|| "no machine has room for it".to_owned()),
+                fault: breaks.then(|| Reason::new(Cause::Capacity, "no machine has room for it")),
                 addresses: vec![address(number)],
                 taken_back: false,
+                token: None,
+                disk_mib: 0,
             });
             entry.is_spot = wanted.spot_max.is_some();
             entry.change(if breaks { State::Broken } else { State::Running })?;
@@ -168,8 +172,15 @@ impl Cloud for Simulated {
         })
     }
 
+    fn has_graceful_reboot(&self) -> bool {
+        true
+    }
+
     async fn resize(&self, id: &str, machine: &str) -> Result<(), DriverError> {
         check_type(machine)?;
+        if let Some(kind) = self.enter()?.refused_types.get(machine) {
+            return Err(refusal(*kind));
+        }
         self.change_one(id, |entry| match entry.machine.state {
             State::Stopped => {
                 entry.machine.machine = machine.to_owned();

@@ -4,7 +4,7 @@ use std::{collections::BTreeMap, net::IpAddr};
 
 use serde::{Deserialize, Serialize};
 
-use crate::{Key, Machine, State, Wanted};
+use crate::{Key, Machine, Reason, State, Wanted};
 
 /// A request.
 #[derive(Serialize, Deserialize)]
@@ -121,14 +121,15 @@ pub(super) struct Row {
     machine: String,
     #[serde(with = "StateName")]
     state: State,
-    fault: Option<String>,
+    fault: Option<Reason>,
     addresses: Vec<IpAddr>,
     taken_back: bool,
 }
 
 impl From<Machine> for Row {
     fn from(machine: Machine) -> Row {
-        let Machine { id, name, key, zone, machine, state, fault, addresses, taken_back } = machine;
+        let Machine { id, name, key, zone, machine, state, fault, addresses, taken_back, .. } =
+            machine;
         let tags = key.as_ref().map(tags).unwrap_or_default();
         Row { id, name, tags, zone, machine, state, fault, addresses, taken_back }
     }
@@ -138,6 +139,19 @@ impl From<Row> for Machine {
     fn from(row: Row) -> Machine {
         let Row { id, name, tags, zone, machine, state, fault, addresses, taken_back } = row;
         let key = key(&tags);
-        Machine { id, name, key, zone, machine, state, fault, addresses, taken_back }
+        let (token, disk_mib) = (None, 0);
+        Machine {
+            id,
+            name,
+            key,
+            zone,
+            machine,
+            state,
+            fault,
+            addresses,
+            taken_back,
+            token,
+            disk_mib,
+        }
     }
 }

@@ -9,7 +9,7 @@ use drivers::{DriverError, ErrorKind};
 use tokio::time::Instant;
 
 use super::fault::{Chance, Fault, Request};
-use crate::{Key, Machine, State};
+use crate::{Cause, Key, Machine, Reason, State};
 
 /// How long a machine takes that is made, started, stopped, changed or ended.
 const MOMENT: Duration = Duration::from_millis(500);
@@ -41,6 +41,10 @@ pub(super) struct World {
     pub(super) late: Duration,
     pub(super) leaves_parts: bool,
     pub(super) expired: bool,
+    /// Whether listings are empty.
+    pub(super) hides_machines: bool,
+    /// Machine types that no machine can be resized to, and the error.
+    pub(super) refused_types: BTreeMap<String, ErrorKind>,
     pub(super) listings: u64,
     /// Machines that were rented under the key of one that had not ended.
     pub(super) doubled: u64,
@@ -145,7 +149,7 @@ impl World {
                 id: format!("part-of-{id}"),
                 machine: String::new(),
                 state: State::Broken,
-                fault: Some(format!("it was left of {id}")),
+                fault: Some(Reason::new(Cause::Other, format!("it was left of {id}"))),
                 addresses: Vec::new(),
                 ..entry.machine.clone()
             };

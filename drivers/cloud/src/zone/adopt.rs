@@ -51,8 +51,10 @@ impl ZoneDriver {
             State::Running => Desired::Running,
             State::Stopped => Desired::Stopped,
             State::Changing | State::Broken | State::Ended => {
-                let why =
-                    machine.fault.as_deref().unwrap_or("it is being changed, or its host is off");
+                let why = machine
+                    .fault
+                    .as_ref()
+                    .map_or("it is being changed, or its host is off", |it| &it.message);
                 obstacles.push(format!("{why}; adopt it when it runs or is stopped"));
                 Desired::Stopped
             }

@@ -1,6 +1,6 @@
 //! Where a VM's machine is, and what it does. That there is none is proven and never inferred from one listing: the cloud
 //! says that it refused to make it or that it has ended, or two whole listings do not have it between which it would have
-//! turned up.
+//! turned up. A machine whose id is known is also asked for by that id.
 //!
 //! A machine is a VM's by its key, wherever in the region it is: a cloud's operator may move it to another zone. The zone
 //! only says where it is made, and who sees to it if no VM wants it.
@@ -11,7 +11,7 @@ use std::{
     time::Duration,
 };
 
-use domain::{id::VmId, instance::Observed, vm::Layer};
+use domain::{id::VmId, instance::Observed, rental::MachineRecord, vm::Layer};
 use drivers::{
     DriverError, ErrorKind, ORPHANS_MAX, Observation, Orphan, Overview,
     owner::{NOT_PLACED, orphan_id},
@@ -19,9 +19,10 @@ use drivers::{
 
 use super::{
     ZoneDriver,
-    memory::{Left, Place},
+    memory::{Left, Place, Trace},
+    rent::launch_error,
 };
-use crate::{Key, Machine, State, adopting::is_adopted, region::Listing};
+use crate::{Cause, Key, Machine, State, adopting::is_adopted, region::Listing};
 
 /// After that a listing has each machine that was asked for before.
 const LATE: Duration = Duration::from_secs(60);
@@ -48,7 +49,8 @@ impl ZoneDriver {
             Place::Gone(why) => Ok(Look::Gone(why)),
             Place::Doubt(_) => {
                 let listing = self.region.machines().await?;
-                Ok(self.look_in(&listing, vm))
+                let found = self.look_for_expected(&listing, vm).await?;
+                Ok(found.unwrap_or_else(|| self.look_in(&listing, vm)))
             }
             Place::There(id, named) => match self.cloud().machine(&id).await {
                 Ok(machine)
@@ -60,7 +62,7 @@ impl ZoneDriver {
                 Err(error) if error.kind != ErrorKind::NotFound => Err(error),
                 // A cloud may not know its own new machine yet.
                 Err(_) if named.elapsed() < LATE => Ok(Look::Missing),
-                answer => Ok(self.note_end(vm, &id, answer.is_ok_and(|it| it.taken_back))),
+                answer => Ok(self.note_end(vm, &id, answer.ok().as_ref())),
             },
         }
     }
@@ -98,10 +100,7 @@ impl ZoneDriver {
             };
             trace.since = newest.map(|key| key.since);
             if machine.is_lost() {
-                let why = has_ended(&machine.id);
-                trace.taken_back = machine.taken_back;
-                trace.place = Place::Gone(Some(why.clone()));
-                return Look::Gone(Some(why));
+                return trace.end(&machine.id, Some(machine));
             }
             trace.place = match machine.is_leftover() {
                 // Its machine may be there all the same: clouds list machines and what belongs to them by themselves.
@@ -112,18 +111,15 @@ impl ZoneDriver {
         })
     }
 
-    /// The cloud says that a VM's machine has ended, and whether it has taken it back.
-    fn note_end(&self, vm: VmId, id: &str, taken_back: bool) -> Look {
+    /// The cloud says that a VM's machine has ended. It may still show the `machine`.
+    fn note_end(&self, vm: VmId, id: &str, machine: Option<&Machine>) -> Look {
         self.memory.of(vm, |trace| {
             // Meanwhile there may be another one.
             let Place::There(there, _) = &trace.place else { return Look::Missing };
             if there != id {
                 return Look::Missing;
             }
-            let why = has_ended(id);
-            trace.taken_back = taken_back;
-            trace.place = Place::Gone(Some(why.clone()));
-            Look::Gone(Some(why))
+            trace.end(id, machine)
         })
     }
 
@@ -154,15 +150,27 @@ impl ZoneDriver {
 
     pub(super) async fn seen(&self, vm: VmId) -> Result<Observation, DriverError> {
         match self.look(vm).await? {
-            Look::There(machine) => self.observation(vm, machine.state),
+            Look::There(machine) => self.observation(vm, Some(&machine)),
             Look::Missing => Err(doubt(vm)),
-            Look::Gone(_) => self.observation(vm, State::Ended),
+            Look::Gone(_) => self.observation(vm, None),
         }
     }
 
-    fn observation(&self, vm: VmId, state: State) -> Result<Observation, DriverError> {
+    fn observation(&self, vm: VmId, machine: Option<&Machine>) -> Result<Observation, DriverError> {
+        let graceful_reboot = self.cloud().has_graceful_reboot();
         self.memory.of(vm, |trace| {
-            let observed = trace.guest.see(state).ok_or_else(|| {
+            // A leftover has no type, nor has a machine in the middle of a resize.
+            let typed = machine.filter(|it| !it.machine.is_empty());
+            if let (Some(it), Some(since)) = (typed, trace.since) {
+                let (id, machine, disk_mib) = (it.id.clone(), it.machine.clone(), it.disk_mib);
+                trace.record =
+                    Some(MachineRecord { id, since, machine, disk_mib, graceful_reboot });
+            }
+            let observed = match machine {
+                Some(machine) => trace.guest.observe(machine),
+                None => trace.guest.see(State::Ended),
+            };
+            let observed = observed.ok_or_else(|| {
                 let message = format!("the machine of VM {vm} is being made or changed");
                 DriverError::new(ErrorKind::Transient, message)
             })?;
@@ -196,7 +204,7 @@ impl ZoneDriver {
             let its = |machine: &&Machine| Some(&machine.id) == id.as_ref() && !machine.is_lost();
             let found = self.alive_of(&listing, vm).find(its);
             let seen = match found {
-                Some(machine) => self.observation(vm, machine.state),
+                Some(machine) => self.observation(vm, Some(machine)),
                 None => self.seen(vm).await,
             };
             match seen {
@@ -290,7 +298,23 @@ fn id_of_orphan(key: &Key, machine: &Machine) -> String {
     if is_adopted(key.vm) { machine.id.clone() } else { orphan_id(key.vm, key.since) }
 }
 
-/// Under the key of a machine that has ended clouds rent no other.
-fn has_ended(id: &str) -> DriverError {
-    DriverError::new(ErrorKind::Capacity, format!("machine {id} has ended at the cloud"))
+impl Trace {
+    /// Records that the VM's machine has ended. Clouds rent no other one under its key, so the VM is placed again, unless
+    /// the machine failed for a reason of its own.
+    pub(super) fn end(&mut self, id: &str, machine: Option<&Machine>) -> Look {
+        let has_failed =
+            |it: &&Machine| it.fault.as_ref().is_some_and(|it| it.cause != Cause::User);
+        let why = machine.filter(has_failed).map_or_else(
+            || {
+                DriverError::new(
+                    ErrorKind::Capacity,
+                    format!("machine {id} has ended at the cloud"),
+                )
+            },
+            launch_error,
+        );
+        self.taken_back = machine.is_some_and(|it| it.taken_back);
+        self.place = Place::Gone(Some(why.clone()));
+        Look::Gone(Some(why))
+    }
 }

@@ -5,6 +5,7 @@
 //! |---|---|
 //! | the highest fence, and that under which the machine went | a call that was under way for long in this process does nothing |
 //! | where the machine is | listings lack a new machine for a while; a new driver waits until they would have it |
+//! | the ids that the cluster's state has | a listing may be incomplete, so a missing machine is asked for by its id |
 //! | why there is none | under the key of a machine that was refused or has ended no other is rented |
 //! | generation, starts, reboots, what the guest was asked | the cluster compares them with its own; clouds count none |
 
@@ -18,11 +19,13 @@ use domain::{
     Fence,
     id::VmId,
     instance::{Ended, Observed},
+    rental::MachineRecord,
 };
-use drivers::{DriverError, ErrorKind, Order};
+use drivers::{DriverError, ErrorKind, ExpectedMachine, Order};
 use tokio::time::Instant;
 
-use crate::{Key, Machine, State};
+use super::start::Delay;
+use crate::{Cause, Key, Machine, State};
 
 /// How long a VM is remembered that nobody asks for and no listing has: longer than any call is under way.
 const KEPT: Duration = Duration::from_secs(600);
@@ -60,6 +63,8 @@ pub(super) struct Trace {
     pub(super) aside: Option<Fence>,
     /// Those with this one are to be deleted.
     pub(super) released: Option<Fence>,
+    /// Its machine as it was observed last.
+    pub(super) record: Option<MachineRecord>,
     pub(super) guest: Guest,
     touched: Instant,
 }
@@ -74,6 +79,14 @@ pub(super) struct Guest {
     pub(super) up: bool,
     /// How it will have ended, and when it was asked to.
     pub(super) asked: Option<(Ended, Instant)>,
+    /// Why the cloud stopped its machine, if this driver did not ask for that.
+    pub(super) stop_reason: Option<String>,
+    /// Why it was started on its old machine type.
+    pub(super) resize_refusal: Option<String>,
+    /// Failed attempts to resize its machine since its last start: how many, and the last error.
+    pub(super) resize_failures: Option<(u32, DriverError)>,
+    /// The delay after the cloud had no capacity to start it.
+    pub(super) delay: Option<Delay>,
 }
 
 impl Guest {
@@ -81,6 +94,19 @@ impl Guest {
     pub(super) fn expect(&mut self, order: &Order) {
         self.generation = Some(order.generation);
         self.reboots = self.reboots.max(order.reboots);
+    }
+
+    /// Like [`Guest::see`], with the cloud's reason for a stop that this driver did not ask for.
+    pub(super) fn observe(&mut self, machine: &Machine) -> Option<Observed> {
+        let observed = self.see(machine.state)?;
+        let is_unasked = machine.state == State::Stopped && self.asked.is_none();
+        let reason = machine.fault.as_ref().filter(|_| is_unasked);
+        self.stop_reason = reason
+            .map(|reason| format!("the machine was stopped at the provider: {}", reason.message));
+        Some(reason.map_or(observed, |reason| match reason.cause {
+            Cause::User => Observed::Stopped(Ended::Killed),
+            Cause::Capacity | Cause::Quota | Cause::Other => Observed::Stopped(Ended::Crashed),
+        }))
     }
 
     /// What a machine in this state means for it; nothing while that cannot be told.
@@ -96,7 +122,7 @@ impl Guest {
             self.asked = None;
         }
         self.up = up;
-        // Clouds do not say how a guest has ended that nobody has asked to.
+        // Most clouds do not say how a guest has ended.
         let ended = self.asked.map_or(Ended::Shutdown, |(how, _)| how);
         Some(match state {
             State::Running | State::Changing => Observed::Running,
@@ -117,6 +143,7 @@ impl Trace {
             taken_back: false,
             aside: None,
             released: None,
+            record: None,
             guest: Guest::default(),
             touched: Instant::now(),
         }
@@ -131,6 +158,8 @@ struct Traces {
     /// The newest lease under which something was ordered.
     lease: Fence,
     all: BTreeMap<VmId, Trace>,
+    /// The machines that the cluster's state has.
+    expected: BTreeMap<VmId, ExpectedMachine>,
 }
 
 impl Memory {
@@ -202,6 +231,22 @@ impl Memory {
         }
     }
 
+    pub(super) fn expect_machines(&self, machines: BTreeMap<VmId, ExpectedMachine>) {
+        self.lock().expected = machines;
+    }
+
+    /// The machine that a VM should have, by this driver's own observation or else by the cluster's state.
+    pub(super) fn expected_machine(&self, vm: VmId) -> Option<ExpectedMachine> {
+        let traces = self.lock();
+        let trace = traces.all.get(&vm)?;
+        let seen = trace.record.as_ref().filter(|record| Some(record.since) == trace.since);
+        let seen = seen.map(|it| ExpectedMachine { since: it.since, id: Some(it.id.clone()) });
+        seen.or_else(|| traces.expected.get(&vm).cloned()).filter(|machine| {
+            trace.since.is_none_or(|since| since == machine.since)
+                && trace.aside.is_none_or(|aside| machine.since > aside)
+        })
+    }
+
     /// Whether a machine that was listed is set aside, or is to be deleted.
     pub(super) fn left(&self, key: &Key) -> Option<Left> {
         let traces = self.lock();
@@ -218,10 +263,16 @@ impl Memory {
             return;
         }
         if let Some(trace) = self.lock().all.get_mut(&key.vm)
-            && trace.since == Some(key.since)
             && matches!(trace.place, Place::Gone(_))
         {
-            trace.place = Place::There(machine.id.clone(), at);
+            match trace.since {
+                Some(since) if since == key.since => {
+                    trace.place = Place::There(machine.id.clone(), at);
+                }
+                Some(_) => {}
+                // The next look chooses among the VM's machines.
+                None => trace.place = Place::Doubt(None),
+            }
         }
     }
 

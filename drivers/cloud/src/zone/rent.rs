@@ -12,7 +12,7 @@ use super::{
     look::{Look, doubt},
     memory::Place,
 };
-use crate::{Key, Machine, State, Wanted, adopting::is_adopted, region::Change};
+use crate::{Cause, Key, Machine, State, Wanted, adopting::is_adopted, region::Change};
 
 /// How long a request that changes something may take. It is less than a machine is looked for that no listing has.
 const ANSWERS: Duration = Duration::from_secs(45);
@@ -43,6 +43,25 @@ pub(super) fn may_have_happened(kind: ErrorKind) -> bool {
         | ErrorKind::Auth
         | ErrorKind::Fenced => false,
     }
+}
+
+fn reason(machine: &Machine) -> &str {
+    machine.fault.as_ref().map_or("the cloud does not say why", |reason| &reason.message)
+}
+
+/// The error for a machine that the cloud accepted and could not launch. Only a lack of capacity or quota affects other VMs.
+pub(super) fn launch_error(machine: &Machine) -> DriverError {
+    // The VM needs another key, and gets one by being placed again.
+    let is_gone = machine.is_leftover() || machine.taken_back;
+    let kind = match machine.fault.as_ref().map(|reason| reason.cause) {
+        _ if is_gone => ErrorKind::Capacity,
+        Some(Cause::Capacity) => ErrorKind::Capacity,
+        Some(Cause::Quota) => ErrorKind::Quota,
+        None if machine.state == State::Ended => ErrorKind::Capacity,
+        Some(Cause::User | Cause::Other) | None => ErrorKind::Permanent,
+    };
+    let (id, zone) = (&machine.id, &machine.zone);
+    DriverError::new(kind, format!("machine {id} cannot run in {zone}: {}", reason(machine)))
 }
 
 impl ZoneDriver {
@@ -173,18 +192,11 @@ impl ZoneDriver {
         order: &Order,
         machine: &Machine,
     ) -> Result<DriverError, DriverError> {
-        let fault = machine.fault.as_deref().unwrap_or("the cloud does not say why");
         if order.disks_made || order.disks.are_taken_over() {
-            let message = format!("the cloud has lost machine {}: {fault}", machine.id);
+            let message = format!("the cloud has lost machine {}: {}", machine.id, reason(machine));
             return Err(DriverError::new(ErrorKind::Permanent, message));
         }
-        let kind = match fault.to_ascii_lowercase().contains("quota") {
-            true => ErrorKind::Quota,
-            false => ErrorKind::Capacity,
-        };
-        let what = &rental(order)?.machine;
-        let message = format!("a machine of type {what} cannot be made in {}: {fault}", self.zone);
-        let why = DriverError::new(kind, message);
+        let why = launch_error(machine);
         let since = rental(order)?.since;
         self.end(&self.key(order.vm, since), &machine.id).await?;
         self.memory.of(order.vm, |trace| trace.place = Place::Gone(Some(why.clone())));

@@ -1,4 +1,4 @@
-//! What is done with a machine that was rented: its guest is started, stopped and restarted.
+//! What is done with a machine that was rented: its guest is stopped and restarted.
 
 use std::time::Duration;
 
@@ -6,53 +6,17 @@ use domain::{
     id::VmId,
     instance::{Ended, Observed},
 };
-use drivers::{DriverError, ErrorKind, Order};
+use drivers::{DriverError, ErrorKind};
 use tokio::time::Instant;
 
 use super::{
     ZoneDriver,
     look::{Look, doubt},
-    rent::{may_have_happened, rental},
+    rent::may_have_happened,
 };
 use crate::{Machine, State};
 
 impl ZoneDriver {
-    /// Starts the order's machine, after it was given the type that the order says.
-    pub(super) async fn start_machine(&self, order: &Order) -> Result<(), DriverError> {
-        let rental = rental(order)?;
-        self.expect(order, rental)?;
-        let machine = self.settled(self.machine_of(order.vm).await?).await?;
-        self.memory.of(order.vm, |trace| trace.guest.see(machine.state));
-        match machine.state {
-            State::Running | State::Changing => return Ok(()),
-            State::Stopped => {}
-            State::Broken | State::Ended => return Err(self.give_up(order, &machine).await?),
-        }
-        let id = &machine.id;
-        if machine.machine != rental.machine {
-            self.resize(id, &rental.machine).await?;
-        }
-        self.memory.of(order.vm, |trace| trace.guest.expect(order));
-        self.answer(self.change()?, self.cloud().start(id)).await?;
-        tracing::info!(zone = self.zone, machine = id, "starting a machine");
-        let is_over = |it: &Machine| !matches!(it.state, State::Changing | State::Stopped);
-        let machine = self.wait(id, is_over).await?;
-        self.memory.of(order.vm, |trace| trace.guest.see(machine.state));
-        Ok(())
-    }
-
-    /// Gives a machine another type. Some clouds want that confirmed, and take a second request for it.
-    async fn resize(&self, id: &str, machine: &str) -> Result<(), DriverError> {
-        for _ in 0..2 {
-            self.answer(self.change()?, self.cloud().resize(id, machine)).await?;
-            if self.wait(id, |it| it.state != State::Changing).await?.machine == machine {
-                return Ok(());
-            }
-        }
-        let is_done = |it: &Machine| it.machine == machine && it.state != State::Changing;
-        self.wait(id, is_done).await.map(drop)
-    }
-
     /// Has a guest end: asks it to, or cuts its power and waits until it has.
     pub(super) async fn stop(&self, vm: VmId, how: Ended) -> Result<(), DriverError> {
         /// A guest that does not listen is asked again after that.
@@ -91,10 +55,18 @@ impl ZoneDriver {
     }
 
     /// Restarts a guest, which executes all the while as far as anybody sees.
-    pub(super) async fn restart(&self, vm: VmId) -> Result<(), DriverError> {
+    pub(super) async fn restart(&self, vm: VmId, force: bool) -> Result<(), DriverError> {
         let machine = self.running(vm).await?;
-        self.answer(self.change()?, self.cloud().reboot(&machine.id)).await?;
-        self.memory.of(vm, |trace| trace.guest.reboots += 1);
+        let request = match force {
+            true => self.cloud().reboot(&machine.id),
+            false => self.cloud().reboot_gracefully(&machine.id),
+        };
+        self.answer(self.change()?, request).await?;
+        self.memory.of(vm, |trace| {
+            trace.guest.reboots += 1;
+            // A graceful reboot is chosen only when no resize is pending.
+            trace.guest.resize_refusal.take_if(|_| !force);
+        });
         Ok(())
     }
 

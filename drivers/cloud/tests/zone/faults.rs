@@ -203,6 +203,8 @@ async fn what_is_not_ours_is_counted_and_never_touched() {
             fault: None,
             addresses: Vec::new(),
             taken_back: false,
+            token: None,
+            disk_mib: 0,
         });
     }
     let foreign = cloud.billed();

@@ -1,10 +1,16 @@
 //! Renting in a simulated cloud, with all that can go wrong there. The clock stands still but for what is waited for.
+//! `aws` and `openstack` use the real drivers, against scripted responses.
 #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
 mod adopts;
+mod aws;
 mod conforms;
 mod faults;
 mod histories;
 mod idle;
+mod missing;
 mod node;
+mod openstack;
 mod region;
+mod stand_in;
+mod starts;

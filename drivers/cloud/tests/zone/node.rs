@@ -53,6 +53,13 @@ pub fn order(vm: u64, since: u64, lease: u64) -> Order {
     }
 }
 
+/// The same order after the VM was resized to this machine type.
+pub fn resized(order: &Order, machine: &str) -> Order {
+    let rental = Rental::clone(order.rental.as_ref().unwrap());
+    let rental = Some(Arc::new(Rental { machine: machine.to_owned(), ..rental }));
+    Order { rental, generation: order.generation + 1, ..order.clone() }
+}
+
 /// A machine that somebody else has there.
 pub fn legacy(id: &str) -> Machine {
     Machine {
@@ -65,6 +72,8 @@ pub fn legacy(id: &str) -> Machine {
         fault: None,
         addresses: Vec::new(),
         taken_back: false,
+        token: None,
+        disk_mib: 0,
     }
 }
 

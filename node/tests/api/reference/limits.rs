@@ -151,6 +151,10 @@ fn rows() -> Vec<(&'static str, String)> {
             "pause after a cloud has run out of a machine type",
             range(time(limit::CLOSED_MS_MIN), time(limit::CLOSED_MS_MAX)),
         ),
+        (
+            "pause after a quota at a cloud, or a zone's addresses, are used up",
+            range(time(limit::CLOSED_QUOTA_MS_MIN), time(limit::CLOSED_QUOTA_MS_MAX)),
+        ),
         // Texts.
         ("problems in one error", count(limit::VIOLATIONS_MAX)),
         ("a problem's field, and its description", size(limit::VIOLATION_BYTES_MAX)),

@@ -1,0 +1,67 @@
+//! Keeps the records of rented machines in line between a zone's driver and the instances' rows.
+
+use std::sync::Arc;
+
+use domain::{
+    State,
+    host::Shortage,
+    id::HostId,
+    instance::{Failure, Instance, Observed, Phase, Report, Role},
+    rental::MachineRecord,
+};
+use drivers::{Driver, DriverError, ExpectedMachine};
+
+use super::instance::Task;
+
+/// Tells a zone's driver which machines the rows have, so that it can ask for each by its id.
+pub(super) fn expect(driver: &dyn Driver, state: &State, zone: HostId) {
+    let Some(market) = driver.market() else { return };
+    let machines = state.instances_on(zone).filter_map(|row| {
+        let id = row.machine.as_ref().map(|machine| machine.id.clone());
+        Some((row.vm, ExpectedMachine { since: row.rental.as_ref()?.since, id }))
+    });
+    market.expect_machines(machines.collect());
+}
+
+/// The machine that the driver saw for the row, unless it was rented under another key.
+fn seen(driver: &dyn Driver, state: &State, row: &Instance) -> Option<MachineRecord> {
+    let machine = driver.market().filter(|_| state.speaks(6))?.machine(row.vm)?;
+    row.rental.as_ref().is_none_or(|rental| rental.since == machine.since).then_some(machine)
+}
+
+/// Whether the row needs a report for its machine alone. A report would clear the row's failure, so such a row waits for
+/// the next one, unless its machine is not counted.
+pub(super) fn is_outdated(driver: &dyn Driver, state: &State, row: &Instance) -> bool {
+    let may_report = row.role == Role::Active && (row.failure.is_none() || row.rental.is_none());
+    may_report && seen(driver, state, row).is_some_and(|it| row.machine.as_deref() != Some(&it))
+}
+
+/// Adds the machine to a report, and the driver's message about it.
+pub(super) fn complete(
+    driver: &dyn Driver,
+    state: &State,
+    row: &Instance,
+    report: Report,
+) -> Report {
+    let Some(market) = driver.market().filter(|_| report.observed != Observed::Absent) else {
+        return report;
+    };
+    // A new driver does not know that an earlier one has stopped the machine.
+    let was_stopped = row.phase == Phase::Stopped && report.observed != Observed::Running;
+    let notice = market.notice(row.vm).filter(|_| !was_stopped);
+    let notice = notice.map(|message| Failure { permanent: false, message, refused: false });
+    let machine = seen(driver, state, row).map(Arc::new);
+    Report { machine, failure: report.failure.or(notice), ..report }
+}
+
+impl Task {
+    pub(super) fn with_machine(&self, report: Report) -> Report {
+        complete(self.driver(), &self.tools.store.view().state, &self.row, report)
+    }
+
+    /// What a provider lacks according to its refusal. Protocol 5 has no field for that.
+    pub(super) fn shortage(&self, refusal: &DriverError) -> Option<Shortage> {
+        let market = self.driver().market().filter(|_| self.tools.store.view().state.speaks(6));
+        market?.shortage(refusal)
+    }
+}

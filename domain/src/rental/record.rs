@@ -1,0 +1,70 @@
+//! The record of a rented machine in its instance's row.
+
+use serde::{Deserialize, Serialize};
+
+use super::Rental;
+use crate::{Fence, State, host::Host, instance::Instance, vm::Vm};
+
+/// A rented machine as its driver saw it last. Since protocol 6.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct MachineRecord {
+    /// The provider's id. A driver asks for it before it reports the machine as missing: listings can be incomplete.
+    pub id: String,
+    /// The entry in the machine's key, as in [`Rental::since`].
+    pub since: Fence,
+    /// Its type. It differs from [`Rental::machine`] while a resize is pending.
+    pub machine: String,
+    /// The size of the disk that came with its type, MiB. Another type needs one as large. 0: the disk is independent of
+    /// the type.
+    pub disk_mib: u32,
+    /// Whether the provider can reboot it in place: it asks the guest first, and resets the machine after a timeout.
+    pub graceful_reboot: bool,
+}
+
+impl Instance {
+    /// Whether the provider's own reboot does all that a stop and a start would do.
+    #[must_use]
+    pub fn reboots_at_provider(&self) -> bool {
+        let both = self.machine.as_ref().zip(self.rental.as_ref());
+        both.is_some_and(|(seen, rental)| seen.graceful_reboot && seen.machine == rental.machine)
+    }
+
+    /// The rental with the type and price that the machine has now, whatever it gets with its next start.
+    #[must_use]
+    pub fn current_rental(&self) -> Option<Rental> {
+        let rental = Rental::clone(self.rental.as_ref()?);
+        let resizing = self.machine.as_ref().filter(|seen| seen.machine != rental.machine);
+        let Some(seen) = resizing else { return Some(rental) };
+        let now = rental.now();
+        Some(Rental {
+            machine: seen.machine.clone(),
+            vcpus: now.vcpus,
+            price_micros_per_hour: now.price_micros_per_hour,
+            ..rental
+        })
+    }
+}
+
+impl State {
+    /// Builds the rental of a machine whose row has none, at today's price. No limit applies: the machine exists.
+    pub(crate) fn rental_as_seen(
+        &self,
+        vm: &Vm,
+        host: &Host,
+        seen: &MachineRecord,
+    ) -> Option<Rental> {
+        let offer = self.offer_like(host, &seen.machine);
+        Some(Rental {
+            provider: host.zone()?.provider,
+            project: vm.project.clone(),
+            since: seen.since,
+            machine: seen.machine.clone(),
+            image: vm.spec.image.to_string(),
+            vcpus: offer.map_or(vm.spec.vcpus, |(_, offer)| offer.vcpus),
+            price_micros_per_hour: offer.map_or(0, |(price, _)| price),
+            spot: None,
+            until_start: None,
+        })
+    }
+}

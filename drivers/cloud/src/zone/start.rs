@@ -1,0 +1,185 @@
+//! Starts a stopped machine, with the type that its VM wants. If the cloud refuses that type, the guest starts on the old one.
+
+use std::time::Duration;
+
+use domain::id::VmId;
+use drivers::{DriverError, ErrorKind, Order};
+use tokio::time::Instant;
+
+use super::{ZoneDriver, rent::rental};
+use crate::{Machine, State};
+
+/// Failed attempts to resize a machine before its guest starts on the old type, if no error is a clear refusal.
+const RESIZE_ATTEMPTS: u32 = 3;
+/// How long a cloud may show the old type after it has accepted a resize.
+const STALE_TYPE: Duration = Duration::from_secs(5);
+/// The first delay after the cloud had no capacity for a start. It doubles three times.
+const DELAY: Duration = Duration::from_secs(60);
+
+/// The delay before the next attempt to start a machine.
+#[derive(Clone, Debug)]
+pub(super) struct Delay {
+    /// The wanted type. A start with another one is not delayed.
+    machine: String,
+    refusals: u32,
+    until: Instant,
+    why: String,
+}
+
+/// Whether the cloud has said no, so that repeating the request soon is useless.
+const fn is_refusal(error: &DriverError) -> bool {
+    matches!(error.kind, ErrorKind::Permanent | ErrorKind::Capacity | ErrorKind::Quota)
+}
+
+impl ZoneDriver {
+    pub(super) async fn start_machine(&self, order: &Order) -> Result<(), DriverError> {
+        let (vm, rental) = (order.vm, rental(order)?);
+        let wanted = rental.machine.as_str();
+        self.expect(order, rental)?;
+        let machine = self.settled(self.machine_of(vm).await?).await?;
+        self.memory.of(vm, |trace| trace.guest.see(machine.state));
+        match machine.state {
+            State::Running | State::Changing => return Ok(()),
+            State::Stopped => {}
+            State::Broken | State::Ended => return Err(self.give_up(order, &machine).await?),
+        }
+        self.check_delay(vm, wanted)?;
+        let started = self.resize_and_start(order, &machine, wanted).await;
+        self.update_delay(vm, wanted, started.as_ref().err());
+        started?;
+        tracing::info!(zone = self.zone, machine = machine.id, "starting a machine");
+        let is_over = |it: &Machine| !matches!(it.state, State::Changing | State::Stopped);
+        let machine = self.wait(&machine.id, is_over).await?;
+        self.memory.of(vm, |trace| trace.guest.see(machine.state));
+        Ok(())
+    }
+
+    async fn resize_and_start(
+        &self,
+        order: &Order,
+        machine: &Machine,
+        wanted: &str,
+    ) -> Result<(), DriverError> {
+        let (id, old) = (machine.id.as_str(), machine.machine.as_str());
+        if old == wanted {
+            return self.power_on(order, id, None).await;
+        }
+        let kept = |why: &DriverError| {
+            let why = &why.message;
+            Some(format!(
+                "the VM still runs on machine type {old}, because the provider refused {wanted}: {why}; choose another size with `novacron vm update`, or reboot to try again"
+            ))
+        };
+        if let Some(why) = self.try_resize(order.vm, machine, wanted).await? {
+            return self.power_on(order, id, kept(&why)).await;
+        }
+        match self.power_on(order, id, None).await {
+            // Some clouds accept any type for a stopped machine, and look for capacity only when it starts.
+            Err(why) if is_refusal(&why) && !old.is_empty() => {
+                self.resize(id, old).await?;
+                self.power_on(order, id, kept(&why)).await
+            }
+            started => started,
+        }
+    }
+
+    /// Sends the start. With a `resize_refusal` the guest does not get the order's spec, so the change stays pending.
+    async fn power_on(
+        &self,
+        order: &Order,
+        id: &str,
+        resize_refusal: Option<String>,
+    ) -> Result<(), DriverError> {
+        if let Some(why) = &resize_refusal {
+            tracing::warn!(
+                zone = self.zone,
+                machine = id,
+                why,
+                "starting a machine with its old type"
+            );
+        }
+        self.memory.of(order.vm, |trace| {
+            let guest = &mut trace.guest;
+            guest.expect(order);
+            guest.generation.take_if(|_| resize_refusal.is_some());
+            guest.resize_refusal = resize_refusal;
+        });
+        self.answer(self.change()?, self.cloud().start(id)).await?;
+        self.memory.of(order.vm, |trace| trace.guest.resize_failures = None);
+        Ok(())
+    }
+
+    /// Resizes a machine. Returns the reason if it keeps its old type, and an error if another attempt is to follow.
+    async fn try_resize(
+        &self,
+        vm: VmId,
+        machine: &Machine,
+        wanted: &str,
+    ) -> Result<Option<DriverError>, DriverError> {
+        // Without a type it waits for the confirmation of a resize, and cannot start.
+        let can_start = !machine.machine.is_empty();
+        let failures = self.memory.of(vm, |trace| trace.guest.resize_failures.clone());
+        let attempts = match failures {
+            Some((attempts, last)) if attempts >= RESIZE_ATTEMPTS && can_start => {
+                return Ok(Some(last));
+            }
+            failures => failures.map_or(0, |(attempts, _)| attempts),
+        };
+        let Err(error) = self.resize(&machine.id, wanted).await else { return Ok(None) };
+        if is_refusal(&error) && can_start {
+            // A resize may take several requests, and the first one may have changed the type.
+            let has_type = self.cloud().machine(&machine.id).await?.machine == wanted;
+            return if has_type { Err(error) } else { Ok(Some(error)) };
+        }
+        self.memory
+            .of(vm, |trace| trace.guest.resize_failures = Some((attempts + 1, error.clone())));
+        Err(error)
+    }
+
+    /// Gives a machine another type. Some clouds want that confirmed, and take a second request for it.
+    async fn resize(&self, id: &str, machine: &str) -> Result<(), DriverError> {
+        let is_settled = |it: &Machine| it.state != State::Changing;
+        for _ in 0..2 {
+            self.answer(self.change()?, self.cloud().resize(id, machine)).await?;
+            if self.wait(id, is_settled).await?.machine == machine {
+                return Ok(());
+            }
+        }
+        let has_type = |it: &Machine| is_settled(it) && !it.machine.is_empty();
+        for delay in [Duration::ZERO, STALE_TYPE] {
+            tokio::time::sleep(delay).await;
+            if self.wait(id, has_type).await?.machine == machine {
+                return Ok(());
+            }
+        }
+        // nova does that if the new disk would be smaller, or no host has room.
+        let message = "the cloud accepted the resize and then undid it";
+        Err(DriverError::new(ErrorKind::Permanent, message))
+    }
+
+    fn check_delay(&self, vm: VmId, wanted: &str) -> Result<(), DriverError> {
+        let delay = self.memory.of(vm, |trace| trace.guest.delay.clone());
+        match delay.filter(|delay| delay.machine == wanted && Instant::now() < delay.until) {
+            Some(delay) => Err(DriverError::new(ErrorKind::Transient, delay.why)),
+            None => Ok(()),
+        }
+    }
+
+    fn update_delay(&self, vm: VmId, wanted: &str, failure: Option<&DriverError>) {
+        self.memory.of(vm, |trace| {
+            let delay = &mut trace.guest.delay;
+            match failure {
+                None => *delay = None,
+                Some(error) if matches!(error.kind, ErrorKind::Capacity | ErrorKind::Quota) => {
+                    let before = delay.as_ref().map_or(0, |delay| delay.refusals);
+                    let jitter = 1.0 + fastrand::f64() / 4.0;
+                    let until = Instant::now() + (DELAY * (1 << before.min(3))).mul_f64(jitter);
+                    let (machine, why) = (wanted.to_owned(), error.message.clone());
+                    *delay =
+                        Some(Delay { machine, refusals: before.saturating_add(1), until, why });
+                }
+                Some(_) => {}
+            }
+        });
+    }
+}

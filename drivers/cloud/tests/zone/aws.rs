@@ -1,0 +1,229 @@
+//! How a zone reacts to the responses that EC2 documents.
+
+use cloud::Kind;
+use domain::{
+    host::Shortage,
+    instance::{Ended, Observed},
+};
+use drivers::{Driver, ErrorKind, ExpectedMachine, Market, Order};
+
+use super::{
+    node::{ZONE, order, resized},
+    stand_in::{StandIn, key},
+};
+
+fn web() -> Order {
+    order(1, 2, 1)
+}
+
+/// The machine of [`web`].
+fn instance(machine: &str, state: &str, reason: &str, has_tags: bool) -> String {
+    let key = key(&web());
+    let tags = key
+        .tags()
+        .map(|(name, value)| format!("<item><key>{name}</key><value>{value}</value></item>"));
+    let tags = if has_tags { tags.concat() } else { String::new() };
+    format!(
+        "<instancesSet><item><instanceId>i-1</instanceId><instanceType>{machine}</instanceType>\
+         <instanceState><name>{state}</name></instanceState><clientToken>{key}</clientToken>\
+         <placement><availabilityZone>{ZONE}</availabilityZone></placement><tagSet>{tags}</tagSet>\
+         <stateReason><code>{reason}</code><message>{reason}: details</message></stateReason></item></instancesSet>"
+    )
+}
+
+fn listing(instance: &str) -> (u16, String) {
+    (200, format!("<R><reservationSet><item>{instance}</item></reservationSet></R>"))
+}
+
+fn refusal(status: u16, code: &str, message: &str) -> (u16, String) {
+    let error = format!("<Error><Code>{code}</Code><Message>{message}</Message></Error>");
+    (status, format!("<Response><Errors>{error}</Errors></Response>"))
+}
+
+/// An EC2 that answers `RunInstances` with `launch`, and shows `machine`.
+async fn ec2(launch: (u16, String), machine: String) -> StandIn {
+    StandIn::start(Kind::Aws, move |request, _| {
+        if request.contains("=DescribeImages") {
+            (200, "<R><imagesSet><item><blockDeviceMapping/></item></imagesSet></R>".to_owned())
+        } else if request.contains("=RunInstances") {
+            launch.clone()
+        } else {
+            listing(&machine)
+        }
+    })
+    .await
+}
+
+async fn showing(machine: String) -> StandIn {
+    ec2((200, format!("<R>{}</R>", instance("small-1", "pending", "pending", true))), machine).await
+}
+
+#[tokio::test]
+async fn only_bad_credentials_make_a_launch_close_the_provider() {
+    use ErrorKind::{Auth, Capacity, Permanent, Quota, Transient};
+    let invalid = "AWS was not able to validate the provided access credentials";
+    let no_role = "AuthFailure.ServiceLinkedRoleCreationNotPermitted";
+    for (status, code, message, kind, part, shortage) in [
+        (403, no_role, "", Permanent, "create-service-linked-role", None),
+        (400, "PendingVerification", "in minutes", Transient, "in minutes", None),
+        (400, "AuthFailure", "Not authorized for images: [ami-1]", Permanent, "ami-1", None),
+        (403, "SomeNewCode", "forbidden", Permanent, "forbidden", None),
+        (400, "RequestExpired", "", Transient, "RequestExpired", None),
+        (400, "AuthFailure", invalid, Auth, "credentials", None),
+        (403, "InvalidClientTokenId", "", Auth, "credentials", None),
+        (403, "SignatureDoesNotMatch", "", Auth, "credentials", None),
+        (400, "ExpiredToken", "", Auth, "credentials", None),
+        (400, "Blocked", "", Auth, "credentials", None),
+        (500, "InsufficientInstanceCapacity", "", Capacity, "Capacity", None),
+        (400, "VcpuLimitExceeded", "", Quota, "Vcpu", Some(Shortage::Quota)),
+        (400, "InsufficientFreeAddressesInSubnet", "", Capacity, "Subnet", Some(Shortage::Zone)),
+    ] {
+        let node = ec2(refusal(status, code, message), String::new()).await.driver();
+        let error = node.prepare(&web()).await.unwrap_err();
+        assert_eq!((error.kind, node.shortage(&error)), (kind, shortage), "{code}: {error}");
+        assert!(error.message.contains(part), "{code}: {error}");
+    }
+}
+
+#[tokio::test]
+async fn launches_are_delayed_while_aws_verifies_the_account() {
+    let ec2 = ec2(refusal(400, "PendingVerification", ""), String::new()).await;
+    let node = ec2.driver();
+    for order in [web(), web(), order(2, 3, 1)] {
+        assert_eq!(node.prepare(&order).await.unwrap_err().kind, ErrorKind::Transient);
+    }
+    assert_eq!(ec2.requests("=RunInstances").len(), 1);
+}
+
+#[tokio::test]
+async fn a_failed_launch_is_a_refusal_only_for_lack_of_capacity() {
+    for (reason, kind) in [
+        ("Server.InsufficientInstanceCapacity", ErrorKind::Capacity),
+        ("Server.SpotInstanceTermination", ErrorKind::Capacity),
+        ("Server.InternalError", ErrorKind::Permanent),
+        ("Client.InternalError", ErrorKind::Permanent),
+        ("Client.InvalidSnapshot.NotFound", ErrorKind::Permanent),
+        ("Client.VolumeLimitExceeded", ErrorKind::Permanent),
+    ] {
+        let ec2 = showing(instance("small-1", "terminated", reason, true)).await;
+        // The second driver has taken the zone over, and finds the machine in a listing.
+        for order in [web(), order(1, 2, 3)] {
+            let node = ec2.driver();
+            let error = node.prepare(&order).await.unwrap_err();
+            assert_eq!(error.kind, kind, "{error}");
+            assert!(error.message.contains(reason), "{error}");
+            assert_eq!(node.observe(order.vm).await.unwrap().observed, Observed::Absent);
+        }
+        assert_eq!(ec2.requests("=RunInstances").len(), 1, "{reason}");
+    }
+}
+
+#[tokio::test]
+async fn a_stop_by_aws_is_not_taken_for_the_guests_shutdown() {
+    for (reason, ended) in [
+        ("Server.ScheduledStop", Ended::Crashed),
+        ("Client.UserInitiatedShutdown", Ended::Killed),
+        ("Client.InstanceInitiatedShutdown", Ended::Shutdown),
+        ("Client.UserInitiatedHibernate", Ended::Shutdown),
+    ] {
+        let node = showing(instance("small-1", "stopped", reason, true)).await.driver();
+        assert_eq!(node.observe(web().vm).await.unwrap().observed, Observed::Stopped(ended));
+        let names_it = node.notice(web().vm).is_some_and(|notice| notice.contains(reason));
+        assert_eq!(names_it, ended != Ended::Shutdown, "{reason}");
+    }
+}
+
+#[tokio::test]
+async fn a_preempted_machine_is_recognized_without_its_tags() {
+    for id in [None, Some("i-1".to_owned())] {
+        let machine = instance("small-1", "terminated", "Server.SpotInstanceTermination", false);
+        let (node, order) = (showing(machine).await.driver(), web());
+        node.expect_machines([(order.vm, ExpectedMachine { since: order.fence, id })].into());
+        assert_eq!(node.observe(order.vm).await.unwrap().observed, Observed::Absent);
+        assert!(node.has_taken_back(order.vm));
+    }
+}
+
+#[tokio::test]
+async fn a_graceful_reboot_does_not_stop_the_machine() {
+    let ec2 = showing(instance("small-1", "running", "", true)).await;
+    let (node, order) = (ec2.driver(), web());
+    node.observe(order.vm).await.unwrap();
+    assert!(node.machine(order.vm).unwrap().graceful_reboot);
+    node.reboot_gracefully(order.vm, order.fence).await.unwrap();
+    let sent = ["=RebootInstances", "=StopInstances"].map(|action| ec2.requests(action).len());
+    assert_eq!(sent, [1, 0]);
+}
+
+/// An EC2 with a stopped `small-1` that has capacity to start only this type.
+async fn with_capacity_for(available: &'static str) -> StandIn {
+    StandIn::start(Kind::Aws, move |request, before| {
+        let mut types = before.iter().filter_map(|it| it.split("InstanceType.Value=").nth(1));
+        let machine = types.next_back().unwrap_or("small-1");
+        let mut since_resize = before.iter().rev().take_while(|it| !it.contains("=Modify"));
+        let is_started = since_resize.any(|it| it.contains("=StartInstances"));
+        if request.contains("=StartInstances") && machine != available {
+            return refusal(500, "InsufficientInstanceCapacity", "none left");
+        }
+        let state = if is_started && machine == available { "running" } else { "stopped" };
+        listing(&instance(machine, state, "", true))
+    })
+    .await
+}
+
+#[tokio::test]
+async fn a_machine_starts_with_its_old_type_if_the_new_one_is_sold_out() {
+    let (node, order) = (with_capacity_for("small-1").await.driver(), order(1, 2, 3));
+    node.start(&resized(&order, "large-4")).await.unwrap();
+    let seen = node.observe(order.vm).await.unwrap();
+    assert_eq!((seen.observed, seen.generation), (Observed::Running, None));
+    assert_eq!(node.machine(order.vm).unwrap().machine, "small-1");
+    assert!(node.notice(order.vm).unwrap().contains("none left"));
+}
+
+#[tokio::test]
+async fn a_start_without_capacity_is_not_repeated_at_once() {
+    let ec2 = with_capacity_for("none").await;
+    let (node, order) = (ec2.driver(), order(1, 2, 3));
+    for kind in [ErrorKind::Capacity, ErrorKind::Transient, ErrorKind::Transient] {
+        assert_eq!(node.start(&order).await.unwrap_err().kind, kind);
+    }
+    assert_eq!(ec2.requests("=StartInstances").len(), 1);
+    tokio::time::pause();
+    tokio::time::advance(std::time::Duration::from_secs(76)).await;
+    tokio::time::resume();
+    assert_eq!(node.start(&order).await.unwrap_err().kind, ErrorKind::Capacity);
+}
+
+#[tokio::test]
+async fn ordinary_prices_are_read_when_spot_prices_fail() {
+    let ec2 = StandIn::start(Kind::Aws, |request, _| {
+        if request.contains("=DescribeSpotPriceHistory") {
+            return refusal(400, "InvalidParameterValue", "");
+        }
+        let types = "<R><instanceTypeSet><item><instanceType>t3a.large</instanceType>\
+            <processorInfo><supportedArchitectures/></processorInfo><vCpuInfo><defaultVCpus>2</defaultVCpus></vCpuInfo>\
+            <memoryInfo><sizeInMiB>8192</sizeInMiB></memoryInfo></item></instanceTypeSet></R>";
+        (200, types.to_owned())
+    })
+    .await;
+    let offer = ec2.cloud.offers().await.unwrap().remove(0);
+    assert!(offer.price_micros_per_hour > 0 && offer.spot_price_micros_per_hour == 0, "{offer:?}");
+    let request = ec2.requests("StartTime").remove(0).replace("%3A", ":");
+    let time = request.split('&').find_map(|pair| pair.strip_prefix("StartTime=")).unwrap();
+    assert_eq!(time.len(), "2026-12-22T14:16:30Z".len(), "{time}");
+}
+
+#[test]
+fn a_profile_that_names_other_credentials_is_refused() {
+    let keys = "aws_access_key_id=A\naws_secret_access_key=s";
+    for field in
+        ["role_arn", "sso_session", "credential_process", "web_identity_token_file", "AWS_ROLE_ARN"]
+    {
+        let file = format!("[default]\n{keys}\n{field}=hidden\n[plain]\n{keys}");
+        let problem = cloud::read(Kind::Aws, file.as_bytes(), "").unwrap_err().to_string();
+        let names_it = problem.starts_with(&format!("{} is not supported", field.to_lowercase()));
+        assert!(names_it && !problem.contains("hidden"), "{problem}");
+        cloud::read(Kind::Aws, file.as_bytes(), "plain").unwrap();
+    }
+}

@@ -1,0 +1,57 @@
+//! A machine that listings lack is missing only if the cloud also says so when asked for its id.
+
+use std::time::Duration;
+
+use cloud::{State, ZoneDriver};
+use domain::{id::VmId, instance::Observed};
+use drivers::{Driver, ExpectedMachine, Market};
+
+use super::node::{driver, legacy, order, region, rent};
+
+/// What a driver reports after it has looked for five minutes.
+async fn conclusion(node: &ZoneDriver, vm: VmId) -> Observed {
+    for _ in 0..10 {
+        let _ = (node.observe_all().await, node.observe(vm).await);
+        tokio::time::sleep(Duration::from_secs(30)).await;
+    }
+    node.observe(vm).await.unwrap().observed
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_new_driver_asks_for_the_recorded_id() {
+    for (case, expected) in [
+        ("it runs", Observed::Running),
+        ("it has ended", Observed::Absent),
+        ("its id is unknown", Observed::Absent),
+        ("its id belongs to a foreign machine", Observed::Absent),
+    ] {
+        let (cloud, order) = (region(), order(1, 2, 1));
+        let first = driver(&cloud);
+        rent(&first, &order).await.unwrap();
+        first.observe(order.vm).await.unwrap();
+        let record = first.machine(order.vm).unwrap();
+        cloud.hide_machines(true);
+        let id = if case.starts_with("its id") { "m-other".to_owned() } else { record.id };
+        match case {
+            "it has ended" => cloud.befall(&id, State::Ended),
+            "its id belongs to a foreign machine" => cloud.rent_elsewhere(legacy(&id)),
+            _ => {}
+        }
+        let second = driver(&cloud);
+        let machine = ExpectedMachine { since: record.since, id: Some(id) };
+        second.expect_machines([(order.vm, machine)].into());
+        assert_eq!(conclusion(&second, order.vm).await, expected, "{case}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_machine_that_turns_up_is_observed_again() {
+    let (cloud, order) = (region(), order(1, 2, 1));
+    rent(&driver(&cloud), &order).await.unwrap();
+    let node = driver(&cloud);
+    for (hides, expected) in [(true, Observed::Absent), (false, Observed::Running)] {
+        cloud.hide_machines(hides);
+        assert_eq!(conclusion(&node, order.vm).await, expected);
+    }
+    assert_eq!(node.machine(order.vm).unwrap().since, order.fence);
+}

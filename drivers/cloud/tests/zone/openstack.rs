@@ -1,0 +1,113 @@
+//! How a zone reacts to the responses that nova documents.
+
+use std::collections::BTreeMap;
+
+use cloud::Kind;
+use domain::instance::Observed;
+use drivers::{Driver, ErrorKind, Market};
+use serde_json::{Value, json};
+
+use super::{
+    node::{ZONE, order, resized},
+    stand_in::{StandIn, key},
+};
+
+/// A nova whose responses about servers come from `respond`.
+async fn nova(
+    respond: impl Fn(&str, &[String]) -> Value + Clone + Send + Sync + 'static,
+) -> StandIn {
+    StandIn::start(Kind::OpenStack, move |request, before| {
+        let endpoints = json!([{ "interface": "public", "region_id": "us-east-1", "url": "URL" }]);
+        let catalog = ["compute", "network"].map(|kind| json!({ "type": kind, "endpoints": endpoints }));
+        let flavor = |name: &str| json!({ "id": name, "name": name, "vcpus": 1, "ram": 512, "disk": 10 });
+        let (begin, end) = ("2026-12-21T05:45:35Z", "2026-12-21T06:45:35Z");
+        let token = json!({ "issued_at": begin, "expires_at": end, "project": { "id": "7" }, "catalog": catalog });
+        let was_deleted = before.iter().any(|it| it.starts_with("DELETE"));
+        let (status, response) = match request.split([' ', '?']).nth(1).unwrap() {
+            "/v3/auth/tokens" => (201, json!({ "token": token })),
+            "/v2.0/networks" => (200, json!({ "networks": [{ "id": "1", "name": "front" }] })),
+            "/v2.1/flavors/detail" => (200, json!({ "flavors": [flavor("small-1"), flavor("tiny")] })),
+            _ if was_deleted => (404, json!({ "itemNotFound": { "message": "not found" } })),
+            _ => (200, respond(request, before)),
+        };
+        (status, response.to_string())
+    })
+    .await
+}
+
+/// The server of `order(1, 2, _)`, both alone and as a list.
+fn server(status: &str, fault: &str) -> Value {
+    let metadata: BTreeMap<_, _> = key(&order(1, 2, 1)).tags().into();
+    let server = json!({
+        "id": "1", "status": status, "metadata": metadata, "OS-EXT-AZ:availability_zone": ZONE,
+        "flavor": { "original_name": "small-1", "disk": 20 }, "image": { "id": "9" },
+        "fault": { "message": fault },
+    });
+    json!({ "server": server, "servers": [server] })
+}
+
+#[tokio::test]
+async fn a_listing_fails_while_a_cell_is_down() {
+    // How many pages there are, and after how many listing requests the cell is down.
+    for (pages, down_after, is_whole) in [(1, 0, false), (2, 1, false), (1, 9, true), (2, 9, true)]
+    {
+        let nova = nova(move |request, before| {
+            let is_down = before.iter().filter(|it| it.contains("/servers")).count() >= down_after;
+            let active = |id: &str| json!([{ "id": id, "status": "ACTIVE" }]);
+            match (request.contains('?'), is_down) {
+                (true, true) => json!({ "servers": [] }),
+                (true, false) => json!({ "servers": active("1") }),
+                (false, true) => json!({ "servers": [{ "id": "2", "status": "UNKNOWN" }] }),
+                (false, false) => {
+                    json!({ "servers": active("2"), "servers_links": vec![0; pages - 1] })
+                }
+            }
+        })
+        .await;
+        let listed = nova.cloud.machines().await.map(|all| all.len()).map_err(|error| error.kind);
+        let expected = if is_whole { Ok(pages) } else { Err(ErrorKind::Transient) };
+        assert_eq!(listed, expected, "{pages} pages, down after {down_after}");
+    }
+}
+
+#[tokio::test]
+async fn a_failed_build_is_a_refusal_only_for_lack_of_capacity_or_quota() {
+    for (fault, kind) in [
+        ("No valid host was found. There are not enough hosts available.", ErrorKind::Capacity),
+        ("Build of instance 1 aborted: VolumeSizeExceedsAvailableQuota", ErrorKind::Quota),
+        ("Image 9 is unacceptable: Invalid image format", ErrorKind::Permanent),
+        ("Build of instance 1 aborted: Failed to allocate the network(s)", ErrorKind::Permanent),
+    ] {
+        let nova = nova(move |_, _| server("ERROR", fault)).await;
+        let error = nova.driver().prepare(&order(1, 2, 1)).await.unwrap_err();
+        assert_eq!(error.kind, kind, "{error}");
+        assert!(error.message.contains(fault), "{error}");
+        assert_eq!(nova.requests("DELETE").len(), 1, "{fault}");
+    }
+}
+
+#[tokio::test]
+async fn a_server_starts_with_its_old_flavor_if_nova_undoes_the_resize() {
+    let nova = nova(|_, before| {
+        let is_started = before.iter().any(|it| it.contains("os-start"));
+        server(if is_started { "ACTIVE" } else { "SHUTOFF" }, "")
+    })
+    .await;
+    let (node, order) = (nova.driver(), order(1, 2, 3));
+    node.start(&resized(&order, "tiny")).await.unwrap();
+    assert_eq!(node.observe(order.vm).await.unwrap().observed, Observed::Running);
+    assert!(node.notice(order.vm).unwrap().contains("undid it"));
+    // With these sizes the state machine avoids such a flavor.
+    assert_eq!(node.machine(order.vm).unwrap().disk_mib, 20 << 10);
+    assert_eq!(nova.cloud.offers().await.unwrap()[0].disk_mib, 10 << 10);
+}
+
+#[tokio::test]
+async fn only_a_forced_reboot_is_hard() {
+    let nova = nova(|_, _| server("ACTIVE", "")).await;
+    let (node, order) = (nova.driver(), order(1, 2, 1));
+    node.reboot(order.vm, order.fence).await.unwrap();
+    node.reboot_gracefully(order.vm, order.fence).await.unwrap();
+    let sent = nova.requests("reboot");
+    assert!(sent[0].contains("HARD") && sent[1].contains("SOFT"), "{sent:?}");
+}

@@ -1,0 +1,31 @@
+//! A resize that fails does not keep a guest down.
+
+use domain::instance::Observed;
+use drivers::{Driver, ErrorKind, Market};
+
+use super::node::{driver, insist, order, region, rent, resized};
+
+#[tokio::test(start_paused = true)]
+async fn the_guest_starts_on_its_old_type_however_the_resize_fails() {
+    use ErrorKind::{Ambiguous, Capacity, Conflict, Permanent, Quota, Transient};
+    for kind in [Permanent, Capacity, Quota, Transient, Conflict, Ambiguous] {
+        let (cloud, order) = (region(), order(1, 2, 1));
+        let node = driver(&cloud);
+        rent(&node, &order).await.unwrap();
+        cloud.refuse_resize("large-4", kind);
+        for (wanted, is_granted) in [("large-4", false), ("medium-2", true)] {
+            let order = resized(&order, wanted);
+            node.kill(order.vm, order.fence).await.unwrap();
+            insist(|| node.start(&order)).await.unwrap();
+            let seen = node.observe(order.vm).await.unwrap();
+            let generation = is_granted.then_some(order.generation);
+            assert_eq!(
+                (seen.observed, seen.generation),
+                (Observed::Running, generation),
+                "{kind:?}"
+            );
+            assert_eq!(cloud.billed()[0].machine, if is_granted { wanted } else { "small-1" });
+            assert_eq!(node.notice(order.vm).is_none(), is_granted, "{kind:?}");
+        }
+    }
+}
