@@ -68,6 +68,7 @@ const SPOT: &str = "SPOT SAVES";
 /// The columns for one VM. Whoever pays for its machine sees that at once.
 fn columns_of(vm: &v1::Vm) -> Vec<Column> {
     let is_shown = |column: &Column| match &vm.rental {
+        _ if column.head == "MESSAGE" => !vm.message.is_empty(),
         Some(rental) => RENTED.contains(&column.head) || rental.spot && column.head == SPOT,
         None => false,
     };
