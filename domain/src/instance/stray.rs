@@ -70,8 +70,9 @@ impl State {
     /// Whether a stray is newer than the instance that a restored state has.
     fn may_replace(&self, instance: &Instance, stray: Observed) -> bool {
         let is_wanted = self.vms.get(&instance.vm).is_some_and(|vm| !vm.deleting);
-        let is_alone = self.spare_of(instance.vm).is_none() && instance.rental.is_none();
-        if !(self.speaks(6) && instance.inherited && is_wanted && is_alone) {
+        let is_rented = self.hosts.get(&instance.host).is_some_and(|host| host.zone().is_some());
+        let is_migrating = self.spare_of(instance.vm).is_some();
+        if !(self.speaks(6) && instance.inherited && is_wanted) || is_rented || is_migrating {
             return false;
         }
         let is_known = self.is_known(instance);
