@@ -16,7 +16,7 @@ use crate::{
 
 const PATIENCE: Duration = Duration::from_secs(5);
 
-async fn cluster(client: &Client, stale: bool) -> v1::Cluster {
+pub async fn cluster(client: &Client, stale: bool) -> v1::Cluster {
     let freshness = Some(v1::Freshness { stale, ..Default::default() });
     let call = client.call(v1::GetClusterRequest { freshness }, async |channel, request| {
         ClustersClient::new(channel).get_cluster(request).await

@@ -36,7 +36,7 @@ pub async fn await_host(client: &Client, name: &str, good: impl Fn(&v1::Host) ->
     }
 }
 
-async fn await_vm(client: &Client, name: &str, good: impl Fn(&v1::Vm) -> bool) -> v1::Vm {
+pub async fn await_vm(client: &Client, name: &str, good: impl Fn(&v1::Vm) -> bool) -> v1::Vm {
     let begun = Instant::now();
     loop {
         let vm = get(client, name).await.unwrap();

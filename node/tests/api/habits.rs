@@ -1,61 +1,15 @@
 //! The command line from day to day: what scripts are answered, what happened and by whom, and what somebody is told who
 //! does not wait.
 
-use std::{
-    path::PathBuf,
-    process::{Command, Stdio},
-    time::Duration,
-};
+use std::{process::Command, time::Duration};
 
 use client::v1::{self, events_client::EventsClient};
 use serde_json::{Value, json};
-use tempfile::TempDir;
 
-use crate::harness::{Lab, create, done, get, spec};
-
-/// Somebody at a terminal, or a script.
-struct Desk {
-    directory: TempDir,
-    access: PathBuf,
-}
-
-/// What a command said, and how it ended.
-struct Said {
-    code: Option<i32>,
-    out: String,
-    err: String,
-}
-
-impl Desk {
-    fn new(lab: &Lab) -> Desk {
-        let directory = tempfile::tempdir().unwrap();
-        let access = directory.path().join("access.json");
-        std::fs::write(&access, serde_json::to_vec(&lab.cluster.access).unwrap()).unwrap();
-        Desk { directory, access }
-    }
-
-    fn command(&self, line: &str) -> Command {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_novacron"));
-        command
-            .args(line.split(' '))
-            .current_dir(self.directory.path())
-            .env("NOVACRON_ACCESS", &self.access)
-            .env("XDG_CONFIG_HOME", self.directory.path())
-            .stdin(Stdio::null())
-            .stdout(Stdio::piped())
-            .stderr(Stdio::piped());
-        command
-    }
-
-    fn run(&self, line: &str) -> Said {
-        said(self.command(line).output().unwrap())
-    }
-}
-
-fn said(output: std::process::Output) -> Said {
-    let text = |bytes| String::from_utf8(bytes).unwrap();
-    Said { code: output.status.code(), out: text(output.stdout), err: text(output.stderr) }
-}
+use crate::{
+    desk::{Desk, said},
+    harness::{Lab, create, done, get, spec},
+};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn scripts_and_people_are_answered() {

@@ -16,6 +16,7 @@ mod clouds_trace;
 mod contact;
 mod dashboard;
 mod described;
+mod desk;
 mod disks;
 mod docs;
 mod doctor;
