@@ -1,5 +1,9 @@
 //! What a command changed: history, audit and watch streams.
 
+mod history;
+
+pub use history::{History, Past};
+
 use std::sync::Arc;
 
 use imbl::Vector;

@@ -119,7 +119,8 @@ fn details(change: &v1::Change) -> String {
         let place = if vm.host.is_empty() { String::new() } else { format!(" on {}", vm.host) };
         let message =
             if vm.message.is_empty() { String::new() } else { format!(": {}", vm.message) };
-        return format!("{}{place}{message}", vm.phase);
+        // The phase of an old event may be unknown.
+        return format!("{}{place}{message}", vm.phase).trim_start().to_owned();
     }
     if let Some(operation) = &change.operation {
         return operation.message.clone();

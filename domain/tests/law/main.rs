@@ -11,6 +11,7 @@ mod canary;
 mod data_key;
 mod disks;
 mod encoding;
+mod event_history;
 mod gone;
 mod guest;
 mod history;

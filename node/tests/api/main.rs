@@ -23,6 +23,7 @@ mod doctor;
 mod drains;
 mod errors;
 mod escape;
+mod event_history;
 mod every_call;
 mod faces;
 mod failover;

@@ -10,7 +10,7 @@ use std::{
 use domain::{
     Revision, State,
     credential::Credential,
-    event::{Change, Event},
+    event::{Change, Event, History, Past},
     image::Image,
     member::Member,
     principal::Role,
@@ -94,10 +94,15 @@ impl Visible {
         let events = state.events.after(since).map_err(errors::compacted)?;
         let events = wanted.newest(events.map(|event| &**event), limit);
         let names = Names::of(state, events.iter().copied());
+        let history = History::of(state, &events);
         let events = events.into_iter().map(|event| {
             let is_wanted = |change: &Change| wanted.admits(&names, event, change);
-            let mut event = convert::event::event(state, &names, event, is_wanted);
-            let changes = std::mem::take(&mut event.changes);
+            let past = history.after(event);
+            let mut event = convert::event::event(&past.state, &names, event, is_wanted);
+            let mut changes = std::mem::take(&mut event.changes);
+            for change in &mut changes {
+                change.vm.iter_mut().for_each(|vm| clear_unknown(&past, vm));
+            }
             self.show_event(&event, changes)
         });
         Ok(events.collect())
@@ -133,6 +138,20 @@ impl Visible {
             (revision, self.show_event(&event, changes.into_iter().cloned().collect()).into())
         });
         Ok(events.collect())
+    }
+}
+
+/// Clears the fields of a VM that depend on events which are no longer kept.
+fn clear_unknown(past: &Past, vm: &mut v1::Vm) {
+    let Ok(id) = vm.id.parse() else { return };
+    if past.unknown_phase.contains(&id) {
+        vm.phase.clear();
+        vm.message.clear();
+        vm.addresses.clear();
+        vm.restart_needed = false;
+    }
+    if past.unknown_spec.contains(&id) {
+        vm.spec = None;
     }
 }
 
