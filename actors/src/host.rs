@@ -11,6 +11,7 @@ mod machine_record;
 mod migration;
 mod owner;
 mod probe;
+mod regrant;
 mod rented;
 mod schedule;
 mod shutdown_grace;
@@ -170,6 +171,7 @@ pub(crate) struct HostState {
     /// Those from before a restore that do not run, or did not once: people may start them.
     ended: BTreeSet<String>,
     claim: Claim,
+    regrant: Option<regrant::Regrant>,
 }
 
 impl HostActor {
@@ -206,6 +208,7 @@ impl HostActor {
             unwanted: BTreeMap::new(),
             ended: BTreeSet::new(),
             claim: Claim::default(),
+            regrant: None,
         };
         let spawned = Actor::spawn_linked(
             None,
@@ -250,7 +253,8 @@ impl Actor for HostActor {
             // After a restart this node's state may be behind, and what it wanted long over.
             match state.tools.store.read(Consistency::Linearizable).await {
                 Ok(newest) => {
-                    acts = state.hold_lease(&newest.state).await;
+                    acts =
+                        state.hold_lease(&newest.state).await && state.regrant(&newest.state).await;
                     view = newest;
                 }
                 Err(error) => {

@@ -12,7 +12,7 @@ use guard::since_boot;
 use raft_store::{Consistency, ProposeError};
 use tokio::time::Instant;
 
-use super::{HostState, LocalHost, guarding, instance, rented};
+use super::{HostState, LocalHost, guarding, instance, regrant::Regrant, rented};
 
 /// After the first refusal, and after many: each is an entry of the cluster's log.
 const PAUSE: Duration = Duration::from_millis(500);
@@ -146,10 +146,6 @@ impl HostState {
             return false;
         }
         self.owned = true;
-        // The node was only started again.
-        if held {
-            return true;
-        }
         let grant = Grant {
             host: self.tools.host.id,
             name: self.tools.host.name.clone(),
@@ -162,17 +158,16 @@ impl HostState {
             boot: self.tools.host.boot,
             foreign: inventory.foreign,
         };
-        let (host, driver, asked) = (&self.tools.host, grant.driver.clone(), since_boot());
-        let command = Command::Host(HostCommand::Grant(Box::new(grant)));
-        match self.tools.store.propose_as_node(command).await {
-            Ok(outcome) => {
+        // The node was restarted while its lease lasted.
+        self.regrant = held.then(|| Regrant::new(grant.clone()));
+        if held {
+            return true;
+        }
+        let (host, driver) = (&self.tools.host, grant.driver.clone());
+        match self.request_lease(grant).await {
+            Ok(()) => {
                 tracing::info!(host = %host.name, dest_provider = %driver, "this node now drives the host");
                 host.note_refusal(None);
-                // The renewal tells the guard too; this only lets guests start without waiting for it.
-                let store = &self.tools.store;
-                if let Ok(view) = store.read(Consistency::AtLeast(outcome.revision)).await {
-                    guarding::renewed(store, &view.state, host, outcome.revision, asked).await;
-                }
             }
             Err(error) => {
                 host.note_refusal(Some(match named_so(state, host) {
@@ -188,6 +183,18 @@ impl HostState {
             }
         }
         false
+    }
+
+    /// Requests a new lease, and passes it to the guard.
+    pub(super) async fn request_lease(&self, grant: Grant) -> Result<(), ProposeError> {
+        let (store, asked) = (&self.tools.store, since_boot());
+        let command = Command::Host(HostCommand::Grant(Box::new(grant)));
+        let fence = store.propose_as_node(command).await?.revision;
+        // The next renewal would do this too, but guests cannot start until then.
+        if let Ok(view) = store.read(Consistency::AtLeast(fence)).await {
+            guarding::renewed(store, &view.state, &self.tools.host, fence, asked).await;
+        }
+        Ok(())
     }
 }
 

@@ -96,7 +96,9 @@ pub(crate) async fn renewed(
         }
     };
     local.note_held((fencing != Fencing::None).then(|| guard::deadline(asked, ttl)));
-    if fencing != host.fencing() {
+    // A guard that is configured must confirm the new deadline before the absence ends.
+    let ends_absence = local.guard.is_none() && state.has_inherited_absence(host);
+    if fencing != host.fencing() || ends_absence {
         let command = HostCommand::Fencing { host: host.id, fence: lease, fencing };
         if let Err(error) = store.propose_as_node(Command::Host(command)).await {
             tracing::warn!(host = %local.name, %error, "cannot report the state of the host's guard to the cluster; retrying");

@@ -98,7 +98,8 @@ pub enum HostCommand {
         lacks: BTreeSet<Capability>,
     },
     /// What ends a host's guests when it cannot renew the lease that has this fence. Its node says `Guard` or `Watchdog`
-    /// after the guard has its deadline, and takes it back before it lets the guard go.
+    /// after the guard has its deadline, and takes it back before it lets the guard go. Since protocol 6 it also ends an
+    /// absence that was announced under an earlier lease.
     Fencing {
         /// The host.
         host: HostId,

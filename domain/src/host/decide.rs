@@ -69,6 +69,7 @@ pub(super) fn decide(draft: &mut Draft, command: HostCommand) -> Result<(), Reje
         HostCommand::Fencing { host, fence, fencing } => {
             let host = fencing::driven(draft, host, fence)?;
             draft.put(host.with(|machine| machine.fencing = fencing));
+            lease::end_absence(draft, &host);
             Ok(())
         }
         HostCommand::PoweredOff { host, boot, fence } => {

@@ -4,12 +4,17 @@
 //! row nor wake a watcher.
 //!
 //! A node that is to stop announces its absence: the lease lasts until that is over, and the host's silence means
-//! nothing until then.
+//! nothing until then. When the node is back, it ends the absence in three steps:
+//!
+//! 1. It requests a new lease. That has a higher fence, inherits the absence, and does not count on a guard yet.
+//! 2. It passes the new lease to the guard, which replaces its deadline and refuses the old fence from then on.
+//! 3. It reports the guard under the new fence. Only this shortens the lease.
 
 use std::fmt::Write as _;
 
 use serde::{Deserialize, Serialize};
 
+use super::Host;
 use crate::{
     Draft, Fence, State,
     envelope::Outcome,
@@ -39,8 +44,8 @@ pub struct Lease {
 /// An absence that the host's node announced before it stopped.
 ///
 /// The host's guard may have heard of it, and then lets guests execute until shortly before its end. So the lease does
-/// not end before that either, whatever happens meanwhile: the node is back, announces a shorter absence, or is
-/// granted the host anew in the same boot.
+/// not end before that either, even if the node is back, announces a shorter absence, or gets a new lease in the same
+/// boot. It does once the node has reported the guard under such a new lease.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Absence {
@@ -74,7 +79,7 @@ impl Lease {
         Lease { absence: Some(Absence { since_ms: now_ms, until_ms }), ..self.renewed(now_ms) }
     }
 
-    /// When it ends, unless it is renewed. Under one fence that never moves back.
+    /// When it ends, unless it is renewed. This is never before a time that a guard got under its fence.
     #[must_use]
     pub fn ends_ms(&self) -> u64 {
         let absent_ms = self.absence.map_or(0, |absence| absence.until_ms);
@@ -104,6 +109,33 @@ impl State {
     pub fn away_for_ms(&self, host: HostId) -> Option<u64> {
         let until_ms = self.leases.get(&host)?.away_until_ms(self.now_ms)?;
         Some(until_ms.saturating_sub(self.now_ms))
+    }
+
+    /// Whether the host's lease has an absence that was announced under an earlier lease. A report of the host's fencing
+    /// ends it.
+    #[must_use]
+    pub fn has_inherited_absence(&self, host: &Host) -> bool {
+        let absence = self.leases.get(&host.id).and_then(|lease| lease.absence);
+        self.speaks(6) && absence.is_some_and(|absence| absence.since_ms < host.granted_ms)
+    }
+
+    /// Whether the host's node has missed several renewals in a row. The lease may still be valid.
+    #[must_use]
+    pub fn misses_renewals(&self, host: HostId) -> bool {
+        /// Nodes renew once a second.
+        const LATE_MS: u64 = 5_000;
+        self.leases.get(&host).is_some_and(|lease| self.now_ms > lease.at_ms + LATE_MS)
+    }
+}
+
+/// Ends an inherited absence. The node has just reported that the guard has the deadline of the current lease, or that
+/// there is no guard to count on.
+pub(super) fn end_absence(draft: &mut Draft, host: &Host) {
+    let state = draft.state();
+    if let Some(lease) = state.leases.get(&host.id).copied()
+        && state.has_inherited_absence(host)
+    {
+        draft.grant_lease(host.id, Lease { absence: None, ..lease });
     }
 }
 

@@ -96,6 +96,43 @@ fn who_is_back_is_not_away_and_keeps_the_time_that_a_guard_was_told() {
     assert_eq!(lease(&world, 1).absence, None);
 }
 
+fn report_guard(world: &mut World, (host, fence): (HostId, Fence)) -> Result<Outcome, Rejected> {
+    world.node(Command::Host(HostCommand::Fencing { host, fence, fencing: Fencing::Guard }))
+}
+
+#[test]
+fn absence_ends_when_the_guard_has_the_deadline_of_a_new_lease() {
+    // The protocol, the steps after the announcement, and whether the host is lost when it then dies for 21 s.
+    for (protocol, steps, is_lost) in [
+        (6, "grant guard", true),
+        (6, "renew", false),
+        (6, "guard", false),
+        (6, "grant", false),
+        (6, "grant old-guard", false),
+        (6, "grant leave guard", false),
+        (5, "grant guard", false),
+    ] {
+        let mut world = World::speaking(protocol);
+        let old = row(&world, 1);
+        leave(&mut world, 1, 120 * SECOND, false).unwrap();
+        world.tick(9 * SECOND);
+        for step in steps.split(' ') {
+            let current = row(&world, 1);
+            match step {
+                "grant" => drop(world.node(grant(1)).unwrap()),
+                "renew" => drop(renew(&mut world, 1)),
+                "leave" => drop(leave(&mut world, 1, 120 * SECOND, false).unwrap()),
+                "guard" => drop(report_guard(&mut world, current).unwrap()),
+                _ => drop(report_guard(&mut world, old).unwrap_err()),
+            }
+        }
+        world.tick(21 * SECOND);
+        let ended = world.state.hosts[&id(1)].ended();
+        assert_eq!(status(&world, 1) == Status::Lost, is_lost, "{protocol}: {steps}");
+        assert_eq!(ended, is_lost.then_some(Evidence::Guard), "{protocol}: {steps}");
+    }
+}
+
 #[test]
 fn the_answer_names_hosts_that_are_not_held() {
     let mut world = World::new();
@@ -181,6 +218,8 @@ enum Step {
     Renew,
     Leave(u64),
     Grant,
+    /// The guard gets the current lease, and the node reports that.
+    Guard,
 }
 
 fn step() -> impl Strategy<Value = Step> {
@@ -189,15 +228,16 @@ fn step() -> impl Strategy<Value = Step> {
         4 => Just(Step::Renew),
         2 => (0..200_000_u64).prop_map(Step::Leave),
         1 => Just(Step::Grant),
+        2 => Just(Step::Guard),
     ]
 }
 
 proptest! {
     /// Whatever a guard was told of a lease holds, so guests that it lets live have ended when others act.
     #[test]
-    fn the_end_of_a_lease_never_moves_back(steps in prop::collection::vec(step(), 1..40)) {
+    fn a_lease_never_ends_before_the_deadline_of_its_guard(steps in prop::collection::vec(step(), 1..40)) {
         let mut world = World::new();
-        let mut told_ms = 0;
+        let (mut told_ms, mut told_fence) = (0, row(&world, 1).1);
         for step in steps {
             match step {
                 Step::Tick(ms) => world.tick(ms),
@@ -206,9 +246,18 @@ proptest! {
                     let answer = leave(&mut world, 1, for_ms, false).unwrap();
                     if is_extended(&answer, id(1)) {
                         told_ms = told_ms.max(world.state.now_ms + for_ms);
+                        told_fence = row(&world, 1).1;
                     }
                 }
                 Step::Grant => drop(world.node(grant(1)).unwrap()),
+                Step::Guard => {
+                    let current = row(&world, 1);
+                    // A guard replaces its deadline only for a higher fence.
+                    if let Some(lease) = world.state.leases.get(&id(1)) && current.1 > told_fence {
+                        (told_ms, told_fence) = (lease.at_ms + lease.ttl_ms, current.1);
+                    }
+                    report_guard(&mut world, current).unwrap();
+                }
             }
             match world.state.leases.get(&id(1)) {
                 Some(lease) => prop_assert!(lease.ends_ms() >= told_ms, "{lease:?}, {told_ms}"),

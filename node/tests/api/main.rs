@@ -47,6 +47,7 @@ mod probes;
 mod queues;
 mod reference;
 mod relay;
+mod restart;
 mod roles;
 mod scripted;
 mod secrets;

@@ -1,0 +1,105 @@
+//! A node is restarted while its machine, its guests and the host's lease live on.
+
+use std::{
+    sync::{Arc, Mutex, OnceLock},
+    time::{Duration, Instant},
+};
+
+use actors::{Leave, LocalHost};
+use domain::{host::Capacity, name::Name};
+
+use crate::{
+    failover::await_host,
+    harness::{Lab, create, done, get, spec},
+};
+
+/// A change to the host's section in `cluster.toml`.
+type Edit = fn(&mut LocalHost);
+
+/// Starts one node whose host keeps its boot, driver and guard across restarts, as a libvirt host does.
+async fn start(edit: Arc<Mutex<Edit>>, has_guard: bool) -> Lab {
+    let machine = OnceLock::new();
+    let over = move |host: &mut LocalHost| {
+        let guard = host.guard.clone().filter(|_| has_guard);
+        let first = machine.get_or_init(|| (host.boot, host.driver.clone(), guard));
+        (host.boot, host.driver, host.guard) = first.clone();
+        edit.lock().unwrap()(host);
+    };
+    let lab = Lab::start_over(1, 1, Arc::new(over)).await;
+    lab.image("tiny").await;
+    lab
+}
+
+fn unchanged() -> Arc<Mutex<Edit>> {
+    Arc::new(Mutex::new(|_| {}))
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn restart_applies_the_name_and_size_of_a_host() {
+    const SIZE: Capacity = Capacity { cpu_millicores: 7_000, memory_mib: 9_000, disk_mib: 5_000 };
+    let edit = unchanged();
+    let mut lab = start(edit.clone(), true).await;
+    let client = lab.client();
+    done(&client, &create(&client, "web", spec()).await.unwrap()).await;
+    let instance = get(&client, "web").await.unwrap().instance;
+    // An edit, and the name and memory that the cluster has afterwards. It refuses the last one.
+    let cases: [(Edit, &str, u64); 4] = [
+        (|host| host.offered = Box::new(|_| SIZE), "host-0001", 9_000),
+        (
+            |host| {
+                host.offered = Box::new(|_| SIZE);
+                host.reserved.memory_mib = 1_000;
+            },
+            "host-0001",
+            8_000,
+        ),
+        (
+            |host| {
+                host.offered = Box::new(|_| SIZE);
+                host.reserved.memory_mib = 1_000;
+                host.name = Name::new("rack1-h1").unwrap();
+            },
+            "rack1-h1",
+            8_000,
+        ),
+        (|host| host.reserved.memory_mib = u64::MAX, "rack1-h1", 8_000),
+    ];
+    for (n, (change, name, memory_mib)) in cases.into_iter().enumerate() {
+        *edit.lock().unwrap() = change;
+        // No absence is announced, so only the edit can cause a new grant.
+        lab.cluster.stop_node(0).await;
+        lab.cluster.start_node(0).await.unwrap();
+        let created = create(&client, &format!("vm{n}"), spec()).await.unwrap();
+        assert_eq!(done(&client, &created).await.status, "done", "edit {n}");
+        let web = get(&client, "web").await.unwrap();
+        assert_eq!((&*web.phase, &*web.host, &web.instance), ("running", name, &instance));
+        let host = await_host(&client, name, |host| host.fencing == "guard").await;
+        assert_eq!(
+            (host.cpu_millicores, host.memory_mib, host.disk_mib),
+            (7_000, memory_mib, 5_000)
+        );
+    }
+    lab.cluster.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn absence_ends_when_the_node_is_back() {
+    for has_guard in [true, false] {
+        let mut lab = start(unchanged(), has_guard).await;
+        lab.cluster.leave_node(0, Leave::Node).await;
+        lab.cluster.start_node(0).await.unwrap();
+        let client = lab.client();
+        // The node has applied its announcement by then.
+        done(&client, &create(&client, "web", spec()).await.unwrap()).await;
+        let store = &lab.cluster.daemons[0].as_ref().unwrap().store;
+        let begun = Instant::now();
+        while store.view().state.leases.values().any(|lease| lease.absence.is_some()) {
+            // Without the node's help it would end after 135 s.
+            assert!(begun.elapsed() < Duration::from_secs(60), "guard: {has_guard}");
+            tokio::time::sleep(Duration::from_millis(100)).await;
+        }
+        let fencing = if has_guard { "guard" } else { "none" };
+        await_host(&client, "host-0001", |host| host.fencing == fencing).await;
+        lab.cluster.stop().await;
+    }
+}
