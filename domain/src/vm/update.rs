@@ -148,7 +148,9 @@ pub(super) fn fits(state: &State, vm: &Vm) -> Result<(), Rejected> {
         // Whatever the host is short of already, this may ask for less of it, or as much.
         whole = whole.at_least(used);
     }
-    match booked.shortage(whole, used.minus(instance.booked)) {
+    let lacks_space =
+        state.speaks(6) && host.lacks_free_space(booked.minus(instance.booked).disk_mib);
+    match booked.shortage(whole, used.minus(instance.booked)).or(lacks_space.then_some("disk")) {
         Some(short) => {
             let message =
                 format!("host {} does not have enough free {short} for this change", host.name);

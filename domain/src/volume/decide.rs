@@ -261,7 +261,8 @@ pub(super) fn fits(state: &State, host: &Host, old: &Volume, new: &Volume) -> Re
     if more.disk_mib == 0 {
         return Ok(());
     }
-    match more.shortage(host.allocatable(), state.used_on(host.id)) {
+    let lacks_space = (state.speaks(6) && host.lacks_free_space(more.disk_mib)).then_some("disk");
+    match more.shortage(host.allocatable(), state.used_on(host.id)).or(lacks_space) {
         Some(short) => {
             let message =
                 format!("host {} does not have enough free {short} for this volume", host.name);

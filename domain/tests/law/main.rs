@@ -12,6 +12,7 @@ mod data_key;
 mod disks;
 mod encoding;
 mod event_history;
+mod free_space;
 mod gone;
 mod guest;
 mod history;
