@@ -45,12 +45,19 @@ struct Candidate<'a> {
     movable: Capacity,
     /// Whether its node has said that it will be away for a while.
     is_away: bool,
+    /// Whether its node has stopped renewing the lease.
+    misses_renewals: bool,
 }
 
 impl<'a> Candidate<'a> {
     fn of(state: &State, host: &'a Host) -> Candidate<'a> {
-        let is_away = state.away_for_ms(host.id).is_some();
-        Candidate { host, used: state.used_on(host.id), movable: Capacity::default(), is_away }
+        Candidate {
+            host,
+            used: state.used_on(host.id),
+            movable: Capacity::default(),
+            is_away: state.away_for_ms(host.id).is_some(),
+            misses_renewals: state.misses_renewals(host.id),
+        }
     }
 
     fn take(&mut self, want: &Want) {

@@ -676,3 +676,44 @@ fn projects_take_turns_to_leave_a_lost_host() {
     let vms = &["red:100", "blue:90", "blue:80"];
     check_failover(hosts, vms, 9, &["vm1 vm2", &format!("vm3: {says}")]);
 }
+
+#[test]
+fn host_that_misses_renewals_gets_no_vms() {
+    // The age of the lease of h1, which is the larger host, and where the second VM goes.
+    for (age_ms, expected) in [(2_000, 1), (6_000, 2)] {
+        let mut state = world(&["8/8000", "2/1000"], &["1/100", "1/100"]);
+        state.now_ms += age_ms;
+        state.leases[&id(2)].at_ms = state.now_ms;
+        let hosts: Vec<HostId> = place(&state, 10).placed.iter().map(|(_, host)| *host).collect();
+        assert_eq!(hosts, [id(expected), id(2)], "{age_ms} ms");
+    }
+}
+
+#[test]
+fn disks_must_fit_into_the_reported_free_space() {
+    use domain::host::{Room, Space};
+    // The host offers 2^30 MiB. The size of its file system, what is free, and whether a disk of 200 MiB fits.
+    for (size_mib, free_mib, fits) in
+        [(1 << 30, 200, true), (1 << 30, 199, false), (1 << 29, 100, true), (1 << 31, 199, false)]
+    {
+        let mut state = world(&["4/1000"], &[]);
+        let (host, fence) = (id(1), state.hosts[&id(1)].fence);
+        let space = Space { disk: Some(Room { size_mib, free_mib }), ..Space::default() };
+        let report = Command::Host(HostCommand::Space { host, fence, space });
+        apply(&mut state, Principal::Node(1), report);
+        let disks = vec![domain::vm::Disk { size_mib: 200 }];
+        let create = VmCommand::Create {
+            vm: id(1),
+            project: name("default"),
+            name: name("big"),
+            spec: VmSpec { disks, ..VmSpec::new(name("none"), 1, 100) }.into(),
+            start: true,
+            operation: id(1),
+        };
+        apply(&mut state, Principal::Credential(id(1)), Command::Vm(create));
+        let plan = place(&state, 10);
+        let expected = "no host of 1 can run it: 1 without enough free disk space";
+        let reason = plan.unplaceable.get(&id(1)).map(|reason| &**reason);
+        assert_eq!(reason, (!fits).then_some(expected), "{free_mib} of {size_mib}");
+    }
+}

@@ -5,6 +5,7 @@ use std::{collections::BTreeMap, sync::Arc, time::Duration};
 use domain::{
     State,
     envelope::Command,
+    host::{Host, Status},
     id::{InstanceId, OperationId, VmId},
     instance::{InstanceCommand, Place},
     limit,
@@ -14,7 +15,7 @@ use domain::{
 };
 use newtype_uuid::GenericUuid;
 use planner::place::Placement;
-use raft_store::{Store, View};
+use raft_store::Store;
 use tokio::time::Instant;
 
 /// Makes plans.
@@ -37,18 +38,18 @@ impl Placer {
     /// One plan of each kind, proposed. With `explain`, VMs that fit nowhere are told why. The answer is when to come
     /// again for those that were not looked at.
     pub(super) async fn act(&mut self, store: &Store, explain: bool) -> Option<Instant> {
-        let view = store.view();
+        let state = for_planning(store);
         self.explains |= explain;
-        let waits = view.state.unplaced().next().is_some();
+        let waits = state.unplaced().next().is_some();
         let looks = waits && Instant::now() >= self.next;
         self.placed = 0;
         if looks {
-            let plan = self.plan(view.clone()).await;
+            let plan = self.plan(state.clone()).await;
             self.placed = plan.placed.len();
             let explain = std::mem::take(&mut self.explains);
-            propose(store, &view.state, plan, InstanceCommand::Place, explain).await;
+            propose(store, &state, plan, InstanceCommand::Place, explain).await;
         }
-        others(store, &view.state, explain).await;
+        others(store, &state, explain).await;
         (waits && !looks).then_some(self.next)
     }
 
@@ -66,11 +67,10 @@ impl Placer {
 
     /// A plan for VMs without a host. All of them are looked at, and there may be thousands that fit nowhere: it is made
     /// where nobody waits for the thread.
-    async fn plan(&mut self, view: Arc<View>) -> Placement {
+    async fn plan(&mut self, state: State) -> Placement {
         let begun = Instant::now();
-        let planned = tokio::task::spawn_blocking(move || {
-            planner::place::place(&view.state, limit::BATCH_MAX)
-        });
+        let planned =
+            tokio::task::spawn_blocking(move || planner::place::place(&state, limit::BATCH_MAX));
         let plan = planned.await.unwrap_or_else(|error| match error.try_into_panic() {
             Ok(panic) => std::panic::resume_unwind(panic),
             // This node ends.
@@ -80,6 +80,25 @@ impl Placer {
         self.next = Instant::now() + rest(begun.elapsed(), found);
         plan
     }
+}
+
+/// Returns a copy of the state in which machines count as lost if this leader does not reach their node. Their leases show
+/// that only later, since lease time does not advance during an election.
+fn for_planning(store: &Store) -> State {
+    const UNREACHABLE_MS: u64 = 2_000;
+    let (view, followers) = (store.view(), store.status().followers);
+    let mut state = view.state.clone();
+    for host in view.state.hosts.values() {
+        let follower = followers.get(&host.node).filter(|_| host.node != store.node());
+        let is_unreachable =
+            follower.is_some_and(|it| it.silent_ms.is_none_or(|ms| ms > UNREACHABLE_MS));
+        let is_away = || view.state.away_for_ms(host.id).is_some();
+        if is_unreachable && host.machine().is_some() && host.is_reachable() && !is_away() {
+            let lost = Host { status: Status::Lost, ..Host::clone(host) };
+            state.hosts.insert(host.id, Arc::new(lost));
+        }
+    }
+    state
 }
 
 /// How long VMs without a host are left alone after a plan that took so long, and found hosts for so many and none for so

@@ -55,3 +55,4 @@ mod setup;
 mod sign_in;
 mod stage;
 mod tally;
+mod unreachable_host;

@@ -28,7 +28,12 @@ fn ready(candidate: &Candidate, _: &Want) -> Option<String> {
     match candidate.host.status {
         Status::Lost => Some("unreachable".to_owned()),
         Status::Unattended => None,
-        Status::Ready => candidate.is_away.then(|| "away for maintenance".to_owned()),
+        Status::Ready if candidate.is_away => Some("away for maintenance".to_owned()),
+        Status::Ready => {
+            // VMs in a zone wait for whichever node takes it over.
+            let is_machine = candidate.host.machine().is_some();
+            (is_machine && candidate.misses_renewals).then(|| "unreachable".to_owned())
+        }
     }
 }
 
@@ -74,9 +79,12 @@ fn neighbours(candidate: &Candidate, want: &Want) -> Option<String> {
 }
 
 fn capacity(candidate: &Candidate, want: &Want) -> Option<String> {
-    want.booked
-        .shortage(candidate.host.allocatable(), candidate.used)
-        .map(|short| format!("without enough {short}"))
+    let host = candidate.host;
+    let is_there = || want.state.instance_of(want.vm.id).is_some_and(|it| it.host == host.id);
+    let lacks_space = host.lacks_free_space(want.booked.disk_mib) && !is_there();
+    let short = want.booked.shortage(host.allocatable(), candidate.used);
+    let short = short.or(lacks_space.then_some("free disk space"))?;
+    Some(format!("without enough {short}"))
 }
 
 fn reserve(candidate: &Candidate, want: &Want) -> Option<String> {
