@@ -50,6 +50,7 @@ use crate::{
     Draft, Fence, Revision, State,
     follow::{Look, Looks},
     id::{HostId, NodeId, OperationId, VmId},
+    instance,
     label::Labels,
     name::Name,
     operation,
@@ -214,6 +215,7 @@ pub(crate) fn heard(draft: &mut Draft, id: HostId) {
     operation::heard(draft, id, ready);
     if !ready {
         volume::host_lost(draft, id);
+        instance::withdraw_unprepared(draft, id);
     }
     for vm in vms {
         draft.look(Look::Place(vm));

@@ -40,6 +40,7 @@ mod report;
 mod seen;
 mod stray;
 mod twin;
+mod unprepared;
 
 pub use address::Reached;
 pub use command::InstanceCommand;
@@ -51,6 +52,7 @@ pub(crate) use rented::{expect_machine, may_stop, next_rental};
 pub use report::{Ended, Failure, Life, Observed, Report};
 pub(crate) use seen::{Seen, seen};
 pub use stray::{Found, StrayAction};
+pub(crate) use unprepared::withdraw_unprepared;
 
 use std::{net::IpAddr, sync::Arc};
 

@@ -54,7 +54,7 @@ fn smaller(n: u128) -> Command {
 /// Older nodes read these bytes, and the hash of the history is made of them.
 #[test]
 fn rows_of_machines_keep_their_bytes() {
-    let mut world = World::new();
+    let mut world = World::speaking(5);
     let (host, fence) = (id(1), world.state.hosts[&id(1)].fence);
     let cpus = Cpus { own: "EPYC-1".into(), models: ["x86-64-v2".into()].into() };
     let labels = [(name("rack").into(), Some("r1".to_owned()))].into();

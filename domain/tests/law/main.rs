@@ -46,6 +46,7 @@ mod table;
 mod tenants;
 mod transcript;
 mod twin;
+mod unprepared;
 mod untold;
 mod volumes;
 mod world;
