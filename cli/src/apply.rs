@@ -26,12 +26,14 @@ use crate::{
 /// Make VMs as a file describes them.
 #[derive(Clone, Debug, Args)]
 #[command(
-    after_help = "A manifest is a YAML or JSON file with one or more documents:\n  kind: vm\n  name: web\n  spec:\n    image: tiny\n    vcpus: 2\n    memory: 1G\n    labels: {tier: gold}\nFields that it does not set keep their values; null or an empty value removes the old one.\n`novacron vm get web -o manifest` prints the manifest of a VM; docs/manifests.md lists all fields."
+    after_help = "A manifest is a YAML or JSON file with one or more documents:\n  kind: vm\n  name: web\n  spec:\n    image: tiny\n    vcpus: 2\n    memory: 1G\n    labels: {tier: gold}\nFields that it does not set keep their values; null or an empty value removes the old one.\nA VM without `project:` is in the project of --project.\n`novacron vm get web -o manifest` prints the manifest of a VM; docs/manifests.md lists all fields."
 )]
 pub struct Apply {
     /// The manifest; `-` for standard input.
     #[arg(short, long, value_name = "FILE")]
     file: PathBuf,
+    #[command(flatten)]
+    project: vm::Project,
 }
 
 /// Looked at and changed at a time.
@@ -69,9 +71,12 @@ impl Aim {
 
 /// What the file means for the VMs that there are, and what would come of each.
 async fn planned(session: &Session, apply: &Apply) -> Result<Vec<(Aim, v1::PlannedVm)>> {
-    let wanted = stream::iter(manifest::read(&apply.file, session.project())?);
+    let wanted = stream::iter(manifest::read(&apply.file, &apply.project.of(session))?);
     let aims = wanted.map(|wanted| Aim::of(session, wanted)).buffered(AT_A_TIME);
     let aims: Vec<Aim> = aims.try_collect().await?;
+    let new = aims.iter().filter(|aim| aim.old.is_none());
+    let new: Vec<_> = new.map(|aim| (aim.project.as_str(), aim.name.as_str(), &aim.spec)).collect();
+    vm::identity::warn_of_duplicates(session, &new).await?;
     let mut planned = Vec::new();
     for vms in calls(aims.iter().map(Aim::wanted))? {
         let request = v1::PlanVmsRequest { vms, freshness: None };

@@ -2,16 +2,33 @@
 
 use std::io::{IsTerminal, Write};
 
-use anyhow::Result;
+use anyhow::{Result, ensure};
+use clap::Args;
 use tokio::sync::oneshot;
 
-/// Whether somebody is there who can answer.
-pub(crate) fn can_ask() -> bool {
-    std::io::stdin().is_terminal() && std::io::stderr().is_terminal()
+/// The option of every command that deletes data.
+#[derive(Args, Clone, Copy, Debug)]
+pub struct Confirm {
+    /// Do not ask for confirmation. Without a terminal, nothing is asked anyway.
+    #[arg(short, long)]
+    yes: bool,
+}
+
+impl Confirm {
+    /// Whether the user is asked.
+    pub(crate) fn asks(self) -> bool {
+        !self.yes && std::io::stdin().is_terminal() && std::io::stderr().is_terminal()
+    }
+
+    /// Fails if the user is asked and does not agree.
+    pub(crate) async fn ask(self, question: &str) -> Result<()> {
+        ensure!(!self.asks() || is_wanted(question).await?, "nothing was deleted");
+        Ok(())
+    }
 }
 
 /// Asks on the terminal. Everything but a yes is a no.
-pub(crate) async fn is_wanted(question: &str) -> Result<bool> {
+async fn is_wanted(question: &str) -> Result<bool> {
     eprint!("{question} [y/N] ");
     std::io::stderr().flush()?;
     let (answers, answer) = oneshot::channel();

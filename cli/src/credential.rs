@@ -32,7 +32,14 @@ pub enum CredentialVerb {
         role: String,
         /// The only project in which it holds the role: a service account. Default: the whole cluster or, for whoever
         /// has the credential of a project, that one.
-        #[arg(short, long, value_name = "NAME", default_value = "", hide_default_value = true)]
+        #[arg(
+            short,
+            long,
+            env = "NOVACRON_PROJECT",
+            value_name = "NAME",
+            default_value = "",
+            hide_default_value = true
+        )]
         project: String,
         /// How long the credential is valid: seconds, or with a unit as in 90d; 0 for 90 days.
         #[arg(long, value_name = "TIME", default_value = "0", value_parser = when::seconds)]
@@ -47,7 +54,14 @@ pub enum CredentialVerb {
         /// The name or id of the credential.
         name: String,
         /// The project that it is for. Default: as for `create`.
-        #[arg(short, long, value_name = "NAME", default_value = "", hide_default_value = true)]
+        #[arg(
+            short,
+            long,
+            env = "NOVACRON_PROJECT",
+            value_name = "NAME",
+            default_value = "",
+            hide_default_value = true
+        )]
         project: String,
     },
 }

@@ -14,6 +14,7 @@ use indicatif::ProgressBar;
 
 use crate::{
     Session, all_pages, call, cluster,
+    confirm::Confirm,
     exit::Exit,
     metrics,
     output::{Column, at, bytes, column, list, mib, number, plain, wide},
@@ -68,6 +69,8 @@ pub enum HostVerb {
         /// Delete it even if a guest still runs with it, and kill the guest.
         #[arg(long)]
         end_guest: bool,
+        #[command(flatten)]
+        confirm: Confirm,
     },
     /// Cordon a host: no more VMs are placed on it, and those on it keep running.
     Cordon {
@@ -223,7 +226,8 @@ pub(crate) async fn run(session: &Session, verb: HostVerb) -> Result<()> {
             let found = call!(session, HostsClient<_>, list_orphans, request).await?;
             session.output.rows(&found.orphans, ORPHAN_COLUMNS)
         }
-        HostVerb::DeleteOrphan { name, orphan, end_guest } => {
+        HostVerb::DeleteOrphan { name, orphan, end_guest, confirm } => {
+            confirm.ask(&format!("Delete orphaned disk {orphan} on host {name}?")).await?;
             let request = v1::DeleteOrphanRequest { host: name, orphan: orphan.clone(), end_guest };
             call!(session, HostsClient<_>, delete_orphan, request).await?;
             session.settle(&format!("orphaned disk {orphan} deleted"), None).await

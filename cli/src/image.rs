@@ -15,6 +15,7 @@ use crate::{
     Session, all_pages, call,
     catalogue::{self, Mirrors, Published},
     checksum::{Kind, Sum, last_step},
+    confirm::Confirm,
     download,
     output::{self, Column, at, column, number, wide},
     progress::Transfer,
@@ -55,6 +56,8 @@ pub enum ImageVerb {
         name: String,
         #[command(flatten)]
         owner: Owner,
+        #[command(flatten)]
+        confirm: Confirm,
     },
 }
 
@@ -62,7 +65,14 @@ pub enum ImageVerb {
 #[derive(Args, Clone, Debug)]
 pub struct Owner {
     /// The only project that may use the image. Default: all projects or, with the credential of a project, that one.
-    #[arg(short, long, value_name = "NAME", default_value = "", hide_default_value = true)]
+    #[arg(
+        short,
+        long,
+        env = "NOVACRON_PROJECT",
+        value_name = "NAME",
+        default_value = "",
+        hide_default_value = true
+    )]
     project: String,
 }
 
@@ -289,7 +299,8 @@ pub(crate) async fn run(session: &Session, verb: ImageVerb) -> Result<()> {
             let (images, _) = all_pages!(session, ImagesClient<_>, list_images, request, images);
             session.output.rows(&images, &columns(short_origin))
         }
-        ImageVerb::Delete { name, owner } => {
+        ImageVerb::Delete { name, owner, confirm } => {
+            confirm.ask(&format!("Delete image {name}?")).await?;
             let what = format!("image {name} deleted");
             let mutation = session.client.mutation().await?;
             let project = owner.project;

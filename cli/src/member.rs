@@ -50,7 +50,14 @@ pub struct Who {
     group: Option<String>,
     /// The only project in which they have the role. Default: the whole cluster or, for whoever has the credential of a
     /// project, that one.
-    #[arg(short, long, value_name = "NAME", default_value = "", hide_default_value = true)]
+    #[arg(
+        short,
+        long,
+        env = "NOVACRON_PROJECT",
+        value_name = "NAME",
+        default_value = "",
+        hide_default_value = true
+    )]
     project: String,
 }
 

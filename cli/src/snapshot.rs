@@ -8,6 +8,7 @@ use serde_json::Value;
 
 use crate::{
     Session, all_pages, call,
+    confirm::Confirm,
     output::{Column, at, column, wide},
     vm::Project,
 };
@@ -69,7 +70,12 @@ pub enum Verb {
     },
     /// Delete a snapshot. The VM keeps its data.
     #[command(visible_alias = "rm")]
-    Delete(Which),
+    Delete {
+        #[command(flatten)]
+        which: Which,
+        #[command(flatten)]
+        confirm: Confirm,
+    },
 }
 
 const COLUMNS: &[Column] = &[
@@ -125,7 +131,8 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
                 all_pages!(session, SnapshotsClient<_>, list_snapshots, request, snapshots);
             session.output.rows(&snapshots, COLUMNS)
         }
-        Verb::Delete(which) => {
+        Verb::Delete { which, confirm } => {
+            confirm.ask(&format!("Delete snapshot {} of VM {}?", which.snapshot, which.vm)).await?;
             let done = format!("snapshot {} of VM {} deleted", which.snapshot, which.vm);
             let request = which.request(session).await?;
             let outcome = call!(session, SnapshotsClient<_>, delete_snapshot, request).await?;

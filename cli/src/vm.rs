@@ -1,6 +1,8 @@
 //! VMs.
 
 mod adopt;
+mod delete;
+pub(crate) mod identity;
 mod many;
 mod placement;
 mod verb;
@@ -83,6 +85,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
                 Some((vm, snapshot)) => cloned_spec(session, &project, vm, snapshot, *spec).await?,
                 None => new_spec(*spec)?,
             };
+            identity::warn_of_duplicates(session, &[(&project, &name, &spec)]).await?;
             match dry_run {
                 true => placement::dry_run(session, project, name, spec).await,
                 false => create(session, name, project, spec, from, stopped).await,
@@ -163,8 +166,8 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
             volume::detach(session, project, volume).await
         }
         Verb::Rollback(which) => snapshot::roll_back(session, which).await,
-        Verb::Delete { selection, yes, dry_run } => {
-            many::delete(session, selection, yes, dry_run).await
+        Verb::Delete { selection, confirm, dry_run } => {
+            delete::run(session, selection, confirm, dry_run).await
         }
     }
 }
@@ -191,8 +194,7 @@ fn new_spec(flags: SpecFlags) -> Result<v1::VmSpec> {
     Ok(spec)
 }
 
-/// What a clone is to be like: as the VM was, but for what is given. The name of the new VM is its own, and so is what
-/// keeps the old one from being deleted.
+/// Returns the spec of a clone: the snapshot's with the flags applied, without deletion protection and fixed addresses.
 async fn cloned_spec(
     session: &Session,
     project: &str,
@@ -202,8 +204,10 @@ async fn cloned_spec(
 ) -> Result<v1::VmSpec> {
     let found =
         snapshot::get(session, project.to_owned(), vm.to_owned(), snapshot.to_owned()).await?;
-    let mut spec = v1::VmSpec { deletion_protection: false, ..found.spec.unwrap_or_default() };
+    let origin = found.spec.unwrap_or_default();
+    let mut spec = v1::VmSpec { deletion_protection: false, ..identity::for_clone(&origin) };
     flags.put_into(&mut spec)?;
+    identity::explain_clone(vm, &origin, &spec);
     Ok(spec)
 }
 

@@ -6,6 +6,7 @@ use client::v1::{self, volumes_client::VolumesClient};
 
 use crate::{
     Session, all_pages, call,
+    confirm::Confirm,
     output::{Column, at, column, number, wide},
     spec::parse_mib,
     vm::Project,
@@ -109,6 +110,8 @@ pub enum Verb {
         name: String,
         #[command(flatten)]
         project: Project,
+        #[command(flatten)]
+        confirm: Confirm,
     },
 }
 
@@ -181,7 +184,11 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
             let outcome = call!(session, VolumesClient<_>, move_volume, request).await?;
             session.settle(&format!("volume {name} moved to {place}"), Some(outcome)).await
         }
-        Verb::Delete { name, project } => {
+        Verb::Delete { name, project, confirm } => {
+            let of = project.of(session);
+            confirm
+                .ask(&format!("Delete volume {name} of project {of} with all its data?"))
+                .await?;
             let request = v1::DeleteVolumeRequest {
                 mutation: session.client.mutation().await?,
                 project: project.of(session),

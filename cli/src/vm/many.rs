@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use anyhow::{Result, bail};
 use client::v1::{self, vms_client::VmsClient};
 
-use super::{COLUMNS, MigrateFlags, Selection, get, list};
-use crate::{Session, call, confirm, exit::Exit, progress::goes_on, report};
+use super::{MigrateFlags, Selection, get, list};
+use crate::{Session, call, exit::Exit, progress::goes_on, report};
 
 /// What is done with each VM.
 #[derive(Clone, Copy)]
@@ -35,7 +35,7 @@ impl Action<'_> {
 }
 
 /// The VMs that are selected, as they are now.
-async fn selected(session: &Session, selection: &Selection) -> Result<Vec<v1::Vm>> {
+pub(super) async fn selected(session: &Session, selection: &Selection) -> Result<Vec<v1::Vm>> {
     let project = &selection.project.of(session);
     let Some(filter) = &selection.selector else {
         let mut vms = Vec::new();
@@ -57,51 +57,7 @@ async fn selected(session: &Session, selection: &Selection) -> Result<Vec<v1::Vm
     Ok(vms)
 }
 
-/// Asks before a filter takes more than one VM away, if somebody is there to answer.
-pub(super) async fn delete(
-    session: &Session,
-    mut selection: Selection,
-    yes: bool,
-    dry_run: bool,
-) -> Result<()> {
-    if dry_run {
-        ensure_some(&selection)?;
-        return session.output.rows(&selected(session, &selection).await?, COLUMNS);
-    }
-    if selection.selector.is_some() && !yes && confirm::can_ask() {
-        let vms = selected(session, &selection).await?;
-        let names: Vec<String> = vms.into_iter().map(|vm| vm.name).collect();
-        if names.len() > 1 && !confirm::is_wanted(&question(&names)).await? {
-            bail!("nothing was deleted");
-        }
-        // Those that were asked about, and no others that match by now.
-        (selection.names, selection.selector) = (names, None);
-    }
-    tell_of_old_files(session, &selection).await;
-    each(session, selection, Action::Delete).await
-}
-
-/// Says whose disks are deleted where they were before the cluster knew them.
-async fn tell_of_old_files(session: &Session, selection: &Selection) {
-    // What is wrong with the selection is told when it is deleted.
-    for vm in selected(session, selection).await.unwrap_or_default() {
-        if vm.adopted {
-            eprintln!("VM {} was adopted: the files that it came with are deleted too", vm.name);
-        }
-    }
-}
-
-fn question(names: &[String]) -> String {
-    /// Names that are read before somebody says yes.
-    const NAMED_MAX: usize = 10;
-    let mut named = names.iter().take(NAMED_MAX).cloned().collect::<Vec<_>>().join(", ");
-    if let Some(more) = names.len().checked_sub(NAMED_MAX).filter(|more| *more > 0) {
-        named = format!("{named} and {more} more");
-    }
-    format!("Delete {} VMs and their disks: {named}?", names.len())
-}
-
-fn ensure_some(selection: &Selection) -> Result<()> {
+pub(super) fn ensure_some(selection: &Selection) -> Result<()> {
     if selection.names.is_empty() && selection.selector.is_none() {
         bail!("name at least one VM, or select VMs with --selector");
     }
@@ -199,24 +155,5 @@ async fn ask(
             let delete = v1::DeleteVmRequest { mutation, project, vm, etag: 0 };
             call!(session, VmsClient<_>, delete_vm, delete).await
         }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_question_names_what_is_lost() {
-        let check = |count: usize, end: &str| {
-            let names: Vec<String> = (1..=count).map(|number| format!("web-{number}")).collect();
-            let question = question(&names);
-            assert!(question.starts_with(&format!("Delete {count} VMs and their disks: web-1, ")));
-            assert!(question.ends_with(end), "{question}");
-        };
-        check(2, "web-1, web-2?");
-        check(10, "web-9, web-10?");
-        check(11, "web-10 and 1 more?");
-        check(400, "web-10 and 390 more?");
     }
 }

@@ -4,8 +4,8 @@ use clap::{Args, Subcommand};
 
 use super::Adopt;
 use crate::{
-    Session, import::Import, metrics, screen::Screen, snapshot, spec::SpecFlags, ssh::Ssh,
-    volume::Destination,
+    Session, confirm::Confirm, import::Import, metrics, screen::Screen, snapshot, spec::SpecFlags,
+    ssh::Ssh, volume::Destination,
 };
 
 /// Which project.
@@ -71,7 +71,8 @@ pub enum Verb {
         project: Project,
         #[command(flatten)]
         spec: Box<SpecFlags>,
-        /// Start with the disks of a snapshot instead of an image. What you do not set is as in the snapshot.
+        /// Start with the disks of a snapshot instead of an image. What you do not set is as in the snapshot, except
+        /// for fixed addresses: without --network-config, the clone of such a VM uses DHCP.
         #[arg(long, value_name = "VM/SNAPSHOT", value_parser = snapshot_of, conflicts_with = "image")]
         from: Option<(String, String)>,
         /// Do not start the VM.
@@ -293,7 +294,8 @@ pub enum Verb {
     Rollback(snapshot::Which),
     /// Delete VMs and their disks. Volumes are kept, unless they were created with `--delete-with-vm`.
     ///
-    /// Of adopted VMs, the files are deleted that they were adopted with.
+    /// On a terminal it lists the snapshots and volumes that are deleted too, and asks. Of adopted VMs, the files are deleted
+    /// that they were adopted with.
     #[command(
         visible_alias = "rm",
         after_help = "Example:\n  novacron vm delete -l labels.tier=test --dry-run"
@@ -301,9 +303,8 @@ pub enum Verb {
     Delete {
         #[command(flatten)]
         selection: Selection,
-        /// Do not ask for confirmation when a filter selects several VMs. Without a terminal, nothing is asked anyway.
-        #[arg(short, long)]
-        yes: bool,
+        #[command(flatten)]
+        confirm: Confirm,
         /// Only show which VMs would be deleted.
         #[arg(long)]
         dry_run: bool,

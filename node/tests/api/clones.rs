@@ -1,0 +1,71 @@
+//! A copy of a VM does not take what must be unique to its origin, or the user is warned.
+
+use crate::{
+    desk::Desk,
+    harness::{Lab, get},
+};
+
+const DHCP: &str =
+    "version: 2\nethernets:\n  eth0: {dhcp4: true, nameservers: {addresses: [192.0.2.53]}}\n";
+const FIXED: &str = "version: 2\nethernets:\n  eth0: {addresses: [192.0.2.10/24]}\n";
+
+#[tokio::test(flavor = "multi_thread")]
+async fn clone_does_not_take_the_addresses_of_its_origin() {
+    let lab = Lab::start(1, 1, 0).await;
+    lab.image("tiny").await;
+    let (desk, client) = (Desk::new(&lab), lab.client());
+    let version_1 = "network:\n  version: 1\n  config:\n  - {type: nameserver, address: [192.0.2.53]}\n  \
+                     - {type: physical, name: eth0, subnets: [{type: static, address: 192.0.2.11}]}\n";
+    let with_options = "version: 2\nbonds:\n  b: {addresses: [{\"2001:db8::1/64\": {label: x}}]}\n";
+    let by_mac = "version: 2\nethernets:\n  a: {match: {macaddress: \"52:54:00:AA:00:01\"}}\n";
+    // The origin's network configuration, and the address that the clone must not get.
+    let cases = [
+        (FIXED, "192.0.2.10"),
+        (version_1, "192.0.2.11"),
+        (with_options, "2001:db8::1"),
+        (by_mac, "52:54:00:aa:00:01"),
+        (DHCP, ""),
+    ];
+    for (n, (config, address)) in cases.into_iter().enumerate() {
+        desk.write("net.yaml", config);
+        desk.ok(&format!("vm create a{n} --image tiny --nic bridge:br0 --network-config net.yaml"));
+        desk.ok(&format!("snapshot create a{n} golden"));
+        let said = desk.ok(&format!("vm create b{n} --from a{n}/golden")).err;
+        let cloned = get(&client, &format!("b{n}")).await.unwrap().spec.unwrap().network_config;
+        assert_eq!(cloned, if address.is_empty() { config } else { "" });
+        let warning = format!("has {address}; give it addresses of its own with --network-config");
+        assert_eq!(said.contains(&warning), !address.is_empty(), "{said}");
+    }
+
+    desk.write("fixed.yaml", FIXED);
+    desk.write("user.yaml", "#cloud-config\nhostname: shop\n");
+    desk.write("plain.yaml", "#cloud-config\npackages: [curl]\n");
+    desk.ok(
+        "vm create shop --image tiny --user-data user.yaml --label metrics-address=192.0.2.9:9100",
+    );
+    desk.ok("snapshot create shop golden");
+    let manifest = desk.ok("vm get a0 -o manifest").out;
+    desk.write("copy.yaml", &manifest.replace("name: a0", "name: copy"));
+    desk.write("same.yaml", &manifest);
+    let duplicate = "has 192.0.2.10, which VM a0 has on bridge:br0 too";
+    // A command, and its warnings.
+    let cases: [(&str, &[&str]); 6] = [
+        ("vm create c1 --from shop/golden", &["label metrics-address", "`hostname`"]),
+        (
+            "vm create c2 --from shop/golden --user-data plain.yaml --label metrics-address=c2:1",
+            &[],
+        ),
+        ("plan -f copy.yaml", &[duplicate]),
+        ("apply -f same.yaml", &[]),
+        ("vm create c3 --from a0/golden --network-config fixed.yaml --nic bridge:lab", &[]),
+        ("vm create c4 --from a0/golden --network-config fixed.yaml", &[duplicate]),
+    ];
+    for (line, warnings) in cases {
+        let said = desk.ok(line).err;
+        assert_eq!(said.matches("warning:").count(), warnings.len(), "{line}: {said}");
+        assert!(warnings.iter().all(|warning| said.contains(warning)), "{line}: {said}");
+    }
+    assert!(get(&client, "c1").await.unwrap().spec.unwrap().labels.is_empty());
+    assert_eq!(get(&client, "c3").await.unwrap().spec.unwrap().network_config, FIXED);
+    lab.cluster.stop().await;
+}

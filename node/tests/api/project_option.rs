@@ -1,0 +1,60 @@
+//! All commands choose their project in the same way.
+
+use crate::{
+    desk::{Desk, said},
+    harness::Lab,
+};
+
+#[tokio::test(flavor = "multi_thread")]
+async fn manifest_then_option_then_variable_choose_the_project() {
+    let lab = Lab::start(1, 1, 0).await;
+    lab.image("tiny").await;
+    let desk = Desk::new(&lab);
+    for project in ["red", "green", "blue"] {
+        desk.ok(&format!("project create {project}"));
+    }
+    desk.ok("vm create web --image tiny --memory 64");
+    desk.ok("credential create ci");
+    desk.write("web.yaml", "kind: vm\nname: web\nspec: {image: tiny, memory: 128}\n");
+    desk.write("blue.yaml", "kind: vm\nname: web\nproject: blue\nspec: {image: tiny}\n");
+    let in_red =
+        |line: &str| said(desk.command(line).env("NOVACRON_PROJECT", "red").output().unwrap());
+
+    let plan = in_red("plan -f web.yaml -o csv --no-headers --columns project,action");
+    assert_eq!(plan.out, "red,create\n", "{}", plan.err);
+    for line in ["apply -f web.yaml", "apply -f web.yaml -p green", "apply -f blue.yaml -p green"] {
+        let applied = in_red(line);
+        assert_eq!(applied.code, Some(0), "{line}: {}", applied.err);
+    }
+    let vms = desk.ok("vm list -A -o csv --no-headers --columns project,memory").out;
+    let mut vms: Vec<&str> = vms.lines().collect();
+    vms.sort_unstable();
+    assert_eq!(vms, ["blue,256 MiB", "default,64 MiB", "green,128 MiB", "red,128 MiB"]);
+
+    // The credential of the whole cluster has the same name, and stays.
+    for line in ["credential create ci", "credential revoke ci"] {
+        assert_eq!(in_red(line).code, Some(0), "{line}");
+    }
+    desk.ok("credential revoke ci");
+    lab.cluster.stop().await;
+}
+
+/// `reference::the_commands_are_documented` keeps the page equal to `--help`.
+#[test]
+fn every_project_option_reads_the_variable() {
+    // Their option narrows something that belongs to the whole cluster, which a variable must not do unnoticed.
+    const EXCEPTIONS: [&str; 4] =
+        ["migration-policy set", "login", "alert-rule set", "silence set"];
+    let page =
+        std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/cli.md")).unwrap();
+    let (mut without, mut with) = (Vec::new(), Vec::new());
+    for section in page.split("# novacron ").skip(1) {
+        let command = section.lines().next().unwrap();
+        let Some((_, rest)) = section.split_once("-p, --project <") else { continue };
+        let mut option = rest.lines().take_while(|line| !line.trim_start().starts_with('-'));
+        let reads = option.any(|line| line.contains("[env: NOVACRON_PROJECT="));
+        if reads { with.push(command) } else { without.push(command) }
+    }
+    assert_eq!(without, EXCEPTIONS);
+    assert!(with.contains(&"apply") && with.contains(&"plan"), "{with:?}");
+}
