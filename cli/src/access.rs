@@ -145,7 +145,8 @@ impl AccessOptions {
                 None if std::fs::File::open(Access::SYSTEM).is_ok() => Access::SYSTEM.into(),
                 None => bail!(
                     "no cluster is selected: use --access FILE, set NOVACRON_ACCESS, or run \
-                     `novacron context add NAME FILE`"
+                     `novacron context add NAME FILE`{}",
+                    local_remedy()
                 ),
             },
         })
@@ -168,6 +169,22 @@ impl AccessOptions {
         serde_json::from_str(&text)
             .with_context(|| format!("{} is not an access file", path.display()))
     }
+}
+
+/// Explains how to get access if this machine is a node; else returns nothing.
+fn local_remedy() -> String {
+    let (file, system) = (Access::SYSTEM, Path::new(Access::SYSTEM));
+    if system.exists() {
+        return format!(". This machine has {file}, which you may not read: use sudo");
+    }
+    let config = std::env::var_os("NOVACRON_CONFIG").map(PathBuf::from);
+    if !config.unwrap_or_else(|| system.with_file_name("cluster.toml")).exists() {
+        return String::new();
+    }
+    format!(
+        ". This machine is a node: copy {file} from the machine where `novacron init` ran. If that is down, root gets \
+         access for an hour with `novacron node emergency-access --reason TEXT`"
+    )
 }
 
 /// Has an access file name these nodes, in one step: another command may read it meanwhile.

@@ -154,7 +154,7 @@ pub struct HostSection {
     /// Disk space that VMs may use in total, MiB. Default: the machine's.
     #[serde(default)]
     pub disk_mib: Option<u64>,
-    /// Memory reserved for the machine itself, MiB.
+    /// Memory reserved for the machine itself, MiB. Default: 0; `init` and `join` write 1 GiB plus 5 % of the memory.
     #[serde(default)]
     pub reserved_memory_mib: u64,
     /// Simulator only: how many of a thousand calls fail.

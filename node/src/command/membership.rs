@@ -208,6 +208,7 @@ pub(super) async fn join(options: Join) -> Result<()> {
     let data = prepared.config.node.data_directory.clone();
     if !prepared.config.is_drafted {
         println!("This machine belongs to cluster {cluster} now. Start it: novacron run");
+        explain_access();
         return founding::finish(&data);
     }
     println!("This machine belongs to cluster {cluster} now.");
@@ -216,7 +217,19 @@ pub(super) async fn join(options: Join) -> Result<()> {
     println!();
     start(&prepared).await?;
     println!("On the first machine:    novacron cluster status");
+    explain_access();
     founding::finish(&data)
+}
+
+/// A join token gives no admin credential, so the cluster could be managed only while the first machine is up.
+fn explain_access() {
+    let file = cli::Access::SYSTEM;
+    println!(
+        "To manage the cluster from here too, copy the first machine's access file to {file}."
+    );
+    println!(
+        "Without it, root gets access for an hour: novacron node emergency-access --reason TEXT"
+    );
 }
 
 /// Enters the cluster that a token is of, unless somebody presses Ctrl-C while it does not answer.

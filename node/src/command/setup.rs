@@ -250,7 +250,7 @@ impl MachineOptions {
         }
         let cluster = cluster.cloned().map_or_else(|| Name::new("novacron"), Ok)?;
         let port = self.port.unwrap_or(7400);
-        Ok(Draft { cluster, node, address, port, hypervisor })
+        Ok(Draft { cluster, node, address, port, hypervisor, memory_mib: detect::memory_mib() })
     }
 }
 
@@ -302,7 +302,7 @@ mod tests {
         let name = |name: &str| Name::new(name).unwrap();
         let (cluster, node, address) = (name("novacron"), name("n1"), IpAddr::from([127, 0, 0, 1]));
         let hypervisor = Hypervisor::Simulator;
-        Draft { cluster, node, address, port: 7400, hypervisor }.text().unwrap()
+        Draft { cluster, node, address, port: 7400, hypervisor, memory_mib: 8_192 }.text().unwrap()
     }
 
     #[test]

@@ -1,4 +1,4 @@
-//! What a new configuration takes from the machine: its name, its address, its hypervisor.
+//! What a new configuration takes from the machine: its name, its address, its memory, its hypervisor.
 
 use std::{
     net::{IpAddr, Ipv4Addr, Ipv6Addr, TcpListener, UdpSocket},
@@ -72,6 +72,14 @@ pub fn check_address(address: IpAddr) -> Result<(), String> {
             format!("--address {address}: {error}")
         }
     })
+}
+
+/// Returns this machine's memory, MiB.
+#[must_use]
+pub fn memory_mib() -> u64 {
+    let system = rustix::system::sysinfo();
+    let bytes = u128::from(system.totalram) * u128::from(system.mem_unit);
+    u64::try_from(bytes >> 20).unwrap_or(u64::MAX)
 }
 
 /// What can run VMs here, with libvirt's driver wherever it is. Else why nothing can.

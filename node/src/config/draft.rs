@@ -29,6 +29,14 @@ pub struct Draft {
     pub port: u16,
     /// What runs VMs.
     pub hypervisor: Hypervisor,
+    /// The machine's memory, MiB.
+    pub memory_mib: u64,
+}
+
+/// Returns the memory that a new host keeps for its kernel, the node and the overhead of QEMU: 1 GiB and 5 %, but at most
+/// half of it.
+fn reserved_memory_mib(memory_mib: u64) -> u64 {
+    (1_024 + memory_mib / 20).min(memory_mib / 2)
 }
 
 /// What runs a machine's VMs.
@@ -55,7 +63,7 @@ impl Draft {
     /// # Errors
     /// When the host's name is too long for libvirt.
     pub fn text(&self) -> Result<String, String> {
-        let Draft { cluster, node, address, port, hypervisor } = self;
+        let Draft { cluster, node, address, port, hypervisor, memory_mib } = self;
         let [api, peer] =
             [*port, port.saturating_add(1)].map(|port| SocketAddr::new(*address, port));
         let mut text = format!(
@@ -67,13 +75,14 @@ impl Draft {
              # Address at which clients reach this node.\napi_address = \"{api}\"\n\n"
         );
         let host = format!("[[host]]\nname = \"{node}\"\ndriver = ");
+        let reserve = format!("reserved_memory_mib = {}", reserved_memory_mib(*memory_mib));
         match hypervisor {
             Hypervisor::None => {
                 text.push_str(
                     "# No VMs run on this machine. To run some, install libvirt and novacron-driver-libvirt, uncomment the lines\n\
                      # below and restart the node.\n",
                 );
-                for line in format!("{host}\"libvirt\"").lines() {
+                for line in format!("{host}\"libvirt\"\n{reserve}").lines() {
                     let _ = writeln!(text, "# {line}");
                 }
             }
@@ -88,6 +97,7 @@ impl Draft {
                     ));
                 }
                 let _ = writeln!(text, "# VMs run on this machine.\n{host}\"libvirt\"");
+                let _ = writeln!(text, "# Memory that VMs do not get, MiB.\n{reserve}");
                 if let Some(program) = program {
                     let _ = writeln!(text, "program = {:?}", program.display().to_string());
                 }
@@ -120,7 +130,7 @@ mod tests {
         let check = |node: &str, address: &str, hypervisor: Hypervisor| {
             let (cluster, node) = (Name::new("prod").unwrap(), Name::new(node).unwrap());
             let address = address.parse().unwrap();
-            let draft = Draft { cluster, node, address, port: 7400, hypervisor };
+            let draft = Draft { cluster, node, address, port: 7400, hypervisor, memory_mib: 8_192 };
             let text = draft.text()?;
             // At the end of a line nothing is left over, and no line is longer than a terminal.
             assert!(

@@ -42,6 +42,7 @@ mod metrics;
 mod migration;
 mod monitoring;
 mod namesake;
+mod new_machine;
 mod orphans;
 mod peer_cluster;
 mod placement;
