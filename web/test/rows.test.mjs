@@ -98,4 +98,9 @@ test("after a dialog the focus returns to what opened it, also if its row has mo
     await close();
     assert.equal(await stop.evaluate((button) => button === document.activeElement), true);
   }
+  await page.keyboard.press("Control+k");
+  await page.getByRole("dialog").waitFor();
+  await page.keyboard.press("Escape");
+  await page.getByRole("dialog").waitFor({ state: "detached" });
+  assert.equal(await stop.evaluate((button) => button === document.activeElement), true);
 });

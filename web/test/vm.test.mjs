@@ -71,6 +71,35 @@ test("a change is saved onto a VM that has changed meanwhile, and asks only abou
   assert.deepEqual([spec.vcpus, spec.memoryMib], [3, 2048]);
 });
 
+test("Change sets placement rules, renting, networks, the root disk and the priority", async () => {
+  const page = await browser.visit("/vms/default/seed-00005/placement");
+  const dialog = page.getByRole("dialog");
+  await page.getByRole("button", { name: "Change size or placement rules" }).click();
+  await dialog.waitFor();
+  await dialog.locator("details").evaluateAll((groups) => groups.forEach((group) => (group.open = true)));
+  const typed = { "Root disk": "2G", Networks: "nat", "Failover priority": "70", "Apart from VMs labelled": "app=db", "Price an hour, at most": "0.05" };
+  for (const [label, value] of Object.entries(typed)) await dialog.getByLabel(label).fill(value);
+  await dialog.getByRole("button", { name: "Save" }).click();
+  await dialog.waitFor({ state: "detached" });
+  const { spec } = await call(cluster, "GET", path("seed-00005"));
+  assert.deepEqual(
+    [spec.rootDiskMib, spec.nics, spec.failoverPriority, spec.placement.apartFrom, spec.rent.priceMaxMicrosPerHour],
+    [2048, [{ network: "nat" }], 70, { app: "db" }, "50000"],
+  );
+});
+
+test("the overview shows no numbers before they have arrived", async () => {
+  const page = await browser.visit("/");
+  const held = [];
+  await page.route(/\/v1\/(hosts|operations|projects\/-\/vms)\?/, (route) => held.push(route));
+  await page.reload();
+  await page.getByRole("heading", { name: "Looking…", level: 1 }).waitFor();
+  assert.doesNotMatch(await page.innerText("body"), /\b0 (VMs|hosts)|Create the first VM|Nothing has happened yet/);
+  assert.ok(held.length > 0);
+  await page.unrouteAll({ behavior: "ignoreErrors" });
+  await page.context().close();
+});
+
 test("what a VM's host does not support is not offered", async () => {
   const page = await browser.visit("/");
   await page.route("**/v1/hosts?*", async (route) => {
@@ -89,7 +118,7 @@ test("the filter finds what the table shows, in any letter case, and takes a not
   await call(cluster, "POST", "/v1/projects", { name: "intranet" });
   await call(cluster, "POST", "/v1/images", { name: "windows-2025" });
   const spec = { vcpus: 1, memoryMib: 64, image: "windows-2025", labels: { Tier: "Web" } };
-  for (const name of ["ad-1", "ad-2"]) await call(cluster, "POST", "/v1/projects/intranet/vms", { name, spec });
+  for (const name of ["ad-1", "ad-2"]) await call(cluster, "POST", "/v1/projects/intranet/vms", { name, spec, stopped: name === "ad-1" });
   const page = await browser.visit("/vms");
   await page.locator("main").getByRole("link", { name: "ad-2" }).waitFor();
   for (const [filter, count] of [
@@ -99,6 +128,8 @@ test("the filter finds what the table shows, in any letter case, and takes a not
     ["image:win*", 2],
     ["Project:INTRANET", 2],
     ["Tier=web", 2],
+    ["running", SEEDS + 1],
+    ["State:Stopped", 1],
     ["!project:default", 2],
     ["-windows", SEEDS],
     ["!image:seed !ad-1", 1],
