@@ -158,8 +158,8 @@ impl HostState {
             boot: self.tools.host.boot,
             foreign: inventory.foreign,
         };
+        self.regrant = Some(Regrant::new(grant.clone()));
         // The node was restarted while its lease lasted.
-        self.regrant = held.then(|| Regrant::new(grant.clone()));
         if held {
             return true;
         }

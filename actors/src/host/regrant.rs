@@ -49,6 +49,13 @@ impl HostState {
         if !state.hosts.get(&grant.host).is_some_and(|host| is_needed(state, host, &grant)) {
             return true;
         }
+        // Only a grant with a later lease time than the absence ends it. After a restart of the leader, lease time advances
+        // with the next tick or renewal.
+        let absence = state.leases.get(&grant.host).and_then(|lease| lease.absence);
+        if absence.is_some_and(|absence| absence.since_ms >= state.now_ms) {
+            self.regrant = Some(Regrant { grant, attempts_left });
+            return false;
+        }
         match self.request_lease(grant.clone()).await {
             Ok(()) => {}
             Err(ProposeError::Unavailable(_) | ProposeError::Unknown(_)) if attempts_left > 1 => {
