@@ -1,6 +1,6 @@
 //! Parts of a spec that must be unique to one VM, and that copying the spec would duplicate.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, btree_map::Entry};
 
 use anyhow::Result;
 use client::v1;
@@ -62,10 +62,10 @@ pub(crate) async fn warn_of_duplicates(
         if claims.is_empty() {
             continue;
         }
-        if !owners_by_project.contains_key(project) {
-            owners_by_project.insert(*project, owners(session, project).await?);
-        }
-        let owners = owners_by_project.entry(*project).or_default();
+        let owners = match owners_by_project.entry(*project) {
+            Entry::Occupied(known) => known.into_mut(),
+            Entry::Vacant(new) => new.insert(owners(session, project).await?),
+        };
         for claim in claims {
             let (network, address) = (plain(&claim.0), plain(&claim.1));
             let owner = owners.entry(claim).or_insert_with(|| (*name).to_owned());
