@@ -147,15 +147,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
             many::each(session, selection, Action::Migrate(&flags)).await
         }
         Verb::MoveDisks { name, to, project } => {
-            let (pool, place) = to.told();
-            let request = v1::MoveVmDisksRequest {
-                mutation: session.client.mutation().await?,
-                project: project.of(session),
-                vm: name.clone(),
-                pool,
-            };
-            let outcome = call!(session, VmsClient<_>, move_vm_disks, request).await?;
-            session.settle(&format!("disks of VM {name} moved to {place}"), Some(outcome)).await
+            move_disks(session, project.of(session), name, to.told()).await
         }
         Verb::Attach { name, volume, project } => {
             volume::attach(session, project.of(session), name, volume).await
@@ -204,11 +196,34 @@ async fn cloned_spec(
 ) -> Result<v1::VmSpec> {
     let found =
         snapshot::get(session, project.to_owned(), vm.to_owned(), snapshot.to_owned()).await?;
+    let had = found.skipped_volumes.iter().filter(|volume| volume.reason != "attached_later");
+    for volume in found.volumes.iter().chain(had.map(|volume| &volume.name)) {
+        eprintln!("warning: volume {volume} of VM {vm} is not cloned; a clone gets no volumes");
+    }
     let origin = found.spec.unwrap_or_default();
     let mut spec = v1::VmSpec { deletion_protection: false, ..identity::for_clone(&origin) };
     flags.put_into(&mut spec)?;
     identity::explain_clone(vm, &origin, &spec);
     Ok(spec)
+}
+
+/// Moves the disks that a VM was created with, and names its volumes that stay elsewhere.
+async fn move_disks(
+    session: &Session,
+    project: String,
+    name: String,
+    (pool, place): (String, String),
+) -> Result<()> {
+    let vm = get(session, &project, &name).await?;
+    let volumes = volume::all(session, &project).await?;
+    let staying: Vec<_> = volumes.iter().filter(|it| it.vm == vm.name && it.pool != pool).collect();
+    let mutation = session.client.mutation().await?;
+    let request = v1::MoveVmDisksRequest { mutation, project, vm: name.clone(), pool };
+    let outcome = call!(session, VmsClient<_>, move_vm_disks, request).await?;
+    for volume in staying {
+        eprintln!("warning: volume {} is not moved; use `novacron volume move`", volume.name);
+    }
+    session.settle(&format!("disks of VM {name} moved to {place}"), Some(outcome)).await
 }
 
 /// Refuses to take a volume from another VM than was named.

@@ -223,3 +223,11 @@ pub(crate) async fn detach(session: &Session, project: String, volume: String) -
     let outcome = call!(session, VolumesClient<_>, detach_volume, request).await?;
     session.settle(&done, Some(outcome)).await
 }
+
+/// Returns all volumes of a project.
+pub(crate) async fn all(session: &Session, project: &str) -> Result<Vec<v1::Volume>> {
+    let page = Some(v1::Page { page_size: 1000, ..Default::default() });
+    let request = v1::ListVolumesRequest { project: project.to_owned(), page, freshness: None };
+    let (volumes, _) = all_pages!(session, VolumesClient<_>, list_volumes, request, volumes);
+    Ok(volumes)
+}

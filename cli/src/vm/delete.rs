@@ -1,13 +1,13 @@
 //! `vm delete`: on a terminal it lists what will be lost, and asks.
 
 use anyhow::Result;
-use client::v1::{self, snapshots_client::SnapshotsClient, volumes_client::VolumesClient};
+use client::v1::{self, snapshots_client::SnapshotsClient};
 
 use super::{
     COLUMNS, Selection,
     many::{Action, each, ensure_some, selected},
 };
-use crate::{Session, all_pages, confirm::Confirm};
+use crate::{Session, all_pages, confirm::Confirm, volume};
 
 pub(super) async fn run(
     session: &Session,
@@ -44,13 +44,12 @@ async fn question(session: &Session, project: &str, vms: &[v1::Vm]) -> Result<St
     let request = v1::ListSnapshotsRequest {
         project: project.to_owned(),
         vm: "-".to_owned(),
-        page: page.clone(),
+        page,
         freshness: None,
     };
     let (snapshots, _) =
         all_pages!(session, SnapshotsClient<_>, list_snapshots, request, snapshots);
-    let request = v1::ListVolumesRequest { project: project.to_owned(), page, freshness: None };
-    let (volumes, _) = all_pages!(session, VolumesClient<_>, list_volumes, request, volumes);
+    let volumes = volume::all(session, project).await?;
 
     let snapshots = snapshots.iter().filter(|it| is_selected(&it.vm));
     let volumes = |deleted: bool| -> Vec<String> {

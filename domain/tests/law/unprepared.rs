@@ -2,7 +2,7 @@
 
 use novacron_domain::{
     envelope::Command,
-    host::HostCommand,
+    host::{Capability, HostCommand},
     instance::{InstanceCommand, Observed, Place, Report},
     operation::Status,
     vm::{Phase, VmSpec},
@@ -10,6 +10,7 @@ use novacron_domain::{
 
 use crate::{
     disks::{create, report},
+    twin::restored,
     world::{World, grant, id, name, spec},
 };
 
@@ -51,6 +52,19 @@ fn only_a_vm_that_was_never_reported_leaves_its_lost_host() {
         let status = world.state.operations[&id(101)].status;
         assert_eq!(status == Status::Queued, expected == Phase::Pending, "{case}");
     }
+}
+
+/// The VM may have started after the backup.
+#[test]
+fn a_restore_leaves_unreported_instances_on_their_hosts() {
+    let mut world = World::new();
+    // On such a host, a restore does not renumber the changes of disks.
+    let (host, fence) = (id(1), world.state.hosts[&id(1)].fence);
+    let lacks = [Capability::Disks].into();
+    world.node(Command::Host(HostCommand::Capabilities { host, fence, lacks })).unwrap();
+    create(&mut world, 1, spec());
+    place(&mut world, 10, 1);
+    assert_eq!(phase(&restored(world)), Phase::Creating);
 }
 
 #[test]

@@ -69,3 +69,34 @@ async fn clone_does_not_take_the_addresses_of_its_origin() {
     assert_eq!(get(&client, "c3").await.unwrap().spec.unwrap().network_config, FIXED);
     lab.cluster.stop().await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn commands_for_all_disks_name_the_volumes_that_they_leave_out() {
+    let lab = Lab::start(1, 1, 0).await;
+    lab.image("tiny").await;
+    let desk = Desk::new(&lab);
+    for line in [
+        "vm create db --image tiny",
+        "volume create data --size 8M",
+        "volume create logs --size 8M",
+        "vm attach db data",
+        "snapshot create db golden",
+    ] {
+        desk.ok(line);
+    }
+    let cases: [(&str, &[&str]); 7] = [
+        ("vm rollback db golden", &[]),
+        ("vm attach db logs", &[]),
+        ("vm create copy --from db/golden", &["volume data of VM db is not cloned"]),
+        ("vm rollback db golden", &["logs is not rolled back: it was attached after"]),
+        ("vm detach db data", &[]),
+        ("vm rollback db golden", &["data is not rolled back: it is detached", "logs is not"]),
+        ("vm move-disks db --to shared", &["volume logs is not moved"]),
+    ];
+    for (line, warnings) in cases {
+        let said = desk.ok(line).err;
+        assert_eq!(said.matches("warning:").count(), warnings.len(), "{line}: {said}");
+        assert!(warnings.iter().all(|warning| said.contains(warning)), "{line}: {said}");
+    }
+    lab.cluster.stop().await;
+}

@@ -117,7 +117,7 @@ export function takeSnapshot(vm: Vm): void {
   );
 }
 
-export function rollBack({ vm = "", name = "", project = "" }: Snapshot): void {
+export function rollBack({ vm = "", name = "", project = "", skippedVolumes = [] }: Snapshot): void {
   openDialog(
     <Act
       title={s.rollBackTitle(vm, name)}
@@ -128,6 +128,11 @@ export function rollBack({ vm = "", name = "", project = "" }: Snapshot): void {
       run={async () => say(asked("rollback", vm), (await change<Outcome>("POST", `${snapshots({ project, name: vm })}${to`/${name}`}:rollBack`)).operation)}
     >
       <p>{s.rollBackEffect}</p>
+      {skippedVolumes.map((volume) => (
+        <p key={volume.name}>
+          <strong>{s.rollBackSkips(volume.name ?? "", volume.message ?? "")}</strong>
+        </p>
+      ))}
     </Act>,
   );
 }
