@@ -101,6 +101,12 @@ fn failed(what: &str, ended: &v1::Operation) -> String {
         return text;
     }
     let id = &ended.id;
+    // A deletion cannot be abandoned.
+    if ended.kind == "delete" {
+        return format!(
+            "{text}\nThe operation is stuck: `novacron operation retry {id}` retries it"
+        );
+    }
     format!(
         "{text}\nThe operation is stuck: `novacron operation retry {id}` retries it, `novacron operation abandon {id}` \
          gives it up"
@@ -279,6 +285,9 @@ mod tests {
             "VM web was not created: no disk\nThe operation is stuck: `novacron operation retry 7` retries it, \
              `novacron operation abandon 7` gives it up",
         );
+        let (kind, status) = ("delete".to_owned(), "stuck".to_owned());
+        let told = failed("VM web deleted", &v1::Operation { kind, status, ..Default::default() });
+        assert!(told.contains("retry") && !told.contains("abandon"), "{told}");
     }
 
     #[test]
