@@ -77,11 +77,15 @@ pub enum Verb {
         /// The name or id of the provider.
         name: String,
     },
-    /// Remove a provider with its credentials, its zones and the VMs that are being deleted there.
+    /// Remove a provider with its credentials and its zones, once nothing is rented there.
     #[command(visible_alias = "rm")]
     Delete {
         /// The name or id of the provider.
         name: String,
+        /// Do not wait for the machines of VMs that are being deleted, as when the account is closed. Machines that
+        /// still exist cost money until you delete them in the cloud's console.
+        #[arg(long)]
+        abandon: bool,
     },
     /// List the machine types of a provider with their prices, the cheapest first.
     Offers {
@@ -255,9 +259,10 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
             let request = v1::ConfirmProviderRequest { mutation, provider: name };
             (what, call!(session, ProvidersClient<_>, confirm_provider, request).await?)
         }
-        Verb::Delete { name } => {
+        Verb::Delete { name, abandon } => {
             let what = format!("provider {name} deleted");
-            let request = v1::DeleteProviderRequest { mutation, provider: name };
+            let request =
+                v1::DeleteProviderRequest { mutation, provider: name, abandon: Some(abandon) };
             (what, call!(session, ProvidersClient<_>, delete_provider, request).await?)
         }
         Verb::Offers { name, region, vcpus, memory } => {

@@ -22,6 +22,7 @@ use crate::{
     id::{ImageId, ProviderId},
     image::Image,
     name::Name,
+    rejected::{Reason, Rejected},
     rental::Spend,
     sealed::Sealed,
     table::{Resource, Table},
@@ -142,6 +143,40 @@ impl State {
         let instances = self.zones_of(provider).flat_map(|zone| self.instances_on(zone.id));
         let vms = instances.filter_map(|instance| self.vms.get(&instance.vm));
         vms.filter(|vm| !vm.deleting).count()
+    }
+
+    /// The VMs that are being deleted at a provider, as `PROJECT/NAME in ZONE`. Their machines may exist, or still be created.
+    #[must_use]
+    pub fn unreleased_at(&self, provider: ProviderId) -> Vec<String> {
+        let zones = self.zones_of(provider);
+        let instances = zones.flat_map(|zone| self.instances_on(zone.id).map(move |it| (zone, it)));
+        let named = instances.filter_map(|(zone, instance)| {
+            let vm = self.vms.get(&instance.vm).filter(|vm| vm.deleting)?;
+            Some(format!("{}/{} in {}", vm.project, vm.name, zone.name))
+        });
+        named.collect()
+    }
+
+    /// Checks that the machines of all deleted VMs at a provider are released.
+    ///
+    /// # Errors
+    /// If one is not. The message names the first VMs.
+    pub fn expect_released(&self, provider: &Provider) -> Result<(), Rejected> {
+        const NAMED_MAX: usize = 5;
+        let mut vms = self.unreleased_at(provider.id);
+        if vms.is_empty() {
+            return Ok(());
+        }
+        if vms.len() > NAMED_MAX {
+            let more = vms.split_off(NAMED_MAX).len();
+            vms.push(format!("and {more} more"));
+        }
+        let (name, vms) = (&provider.name, vms.join(", "));
+        let message = format!(
+            "provider {name} has not released the machines of these VMs yet: {vms}. Wait until they are deleted. If the \
+             account is closed, run `novacron provider delete {name} --abandon`"
+        );
+        Err(Rejected::new(Reason::ProviderInUse, message))
     }
 }
 

@@ -108,6 +108,9 @@ pub enum ProviderCommand {
     Delete {
         /// The provider.
         provider: ProviderId,
+        /// Whether to forget machines that are not released yet. Since protocol 6; before it they are always forgotten.
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        abandon: bool,
     },
     /// The machine types of a region, as its driver has read them.
     Offers {
@@ -173,7 +176,11 @@ impl NounCommand for ProviderCommand {
 
     fn protocol(&self) -> u32 {
         let has_disks = matches!(self, ProviderCommand::Offers { offers, .. } if offers.iter().any(|offer| offer.disk_mib > 0));
-        if has_disks || matches!(self, ProviderCommand::OffersFailed { .. }) { 6 } else { 5 }
+        let is_new = matches!(
+            self,
+            ProviderCommand::OffersFailed { .. } | ProviderCommand::Delete { abandon: true, .. }
+        );
+        if has_disks || is_new { 6 } else { 5 }
     }
 
     fn decide(self, draft: &mut Draft) -> Result<(), Rejected> {

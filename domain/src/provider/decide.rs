@@ -74,7 +74,7 @@ pub(super) fn decide(draft: &mut Draft, command: ProviderCommand) -> Result<(), 
             put(draft, new);
             Ok(())
         }
-        ProviderCommand::Delete { provider } => delete(draft, provider),
+        ProviderCommand::Delete { provider, abandon } => delete(draft, provider, abandon),
         ProviderCommand::Offers { provider, region, offers, priced_wall_ms } => {
             note_offers(draft, provider, region, offers, priced_wall_ms)
         }
@@ -232,15 +232,17 @@ fn set_price(
     Ok(())
 }
 
-fn delete(draft: &mut Draft, id: ProviderId) -> Result<(), Rejected> {
+fn delete(draft: &mut Draft, id: ProviderId, abandon: bool) -> Result<(), Rejected> {
     let state = draft.state();
     let provider = existing(state, id)?;
     let zones: Vec<_> = state.zones_of(id).map(|host| host.id).collect();
-    // What is being deleted goes with it: the account may be gone for good.
     let rented = state.vms_at(id);
     if rented > 0 {
         let message = format!("{rented} VMs run at provider {}; delete them first", provider.name);
         return Err(Rejected::new(Reason::ProviderInUse, message));
+    }
+    if state.speaks(6) && !abandon {
+        state.expect_released(provider)?;
     }
     let name = provider.name.clone();
     let regions = state.regions.keys().filter(|(provider, _)| *provider == id).cloned();

@@ -30,6 +30,7 @@ mod pool;
 mod project;
 mod property;
 mod protocol;
+mod provider_deletion;
 mod quota;
 mod random_cluster;
 mod relocate;

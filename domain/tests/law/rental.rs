@@ -467,19 +467,6 @@ fn after_a_recovery_nothing_is_rented_before_a_person_agrees() {
     assert_eq!(machine(&world.state, 2).as_deref(), Some("m1 0.01/h"));
 }
 
-/// An account may be closed for good, and then nothing is released there.
-#[test]
-fn what_is_being_deleted_goes_with_its_provider() {
-    let mut world = opened();
-    drive(&mut world);
-    run(&mut world, 1, renting(90_000));
-    let delete = VmCommand::Delete { vm: id(1), etag: None, operation: id(900) };
-    world.admin(Command::Vm(delete)).unwrap();
-    world.admin(Command::Provider(ProviderCommand::Delete { provider: id(1) })).unwrap();
-    assert!(world.state.vms.is_empty() && world.state.instances.is_empty());
-    assert_eq!(world.state.operations[&id(900)].status.as_str(), "done");
-}
-
 /// Several requests are refused at one moment, each in words of its own.
 #[test]
 fn the_first_refusal_of_credentials_is_kept() {
@@ -515,7 +502,7 @@ fn an_account_is_there_once_and_goes_when_it_is_empty() {
     drive(&mut world);
     assert_eq!(world.state.hosts[&id(ZONE)].zone().unwrap().foreign, 2);
     run(&mut world, 1, renting(90_000));
-    let delete = || Command::Provider(ProviderCommand::Delete { provider: id(1) });
+    let delete = || Command::Provider(ProviderCommand::Delete { provider: id(1), abandon: false });
     let used = world.admin(delete()).unwrap_err();
     assert_eq!(used.message, "1 VMs run at provider cloud; delete them first");
     world

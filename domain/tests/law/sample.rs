@@ -239,7 +239,7 @@ fn provider() -> [ProviderCommand; 11] {
         },
         ProviderCommand::SetCurrency { code: "EUR".to_owned(), dollar_micros: 920_000 },
         ProviderCommand::Confirm { provider },
-        ProviderCommand::Delete { provider },
+        ProviderCommand::Delete { provider, abandon: false },
         ProviderCommand::Offers { provider, region: region.clone(), offers, priced_wall_ms },
         ProviderCommand::Refused { provider, why: Some("expired".to_owned()) },
         ProviderCommand::OffersFailed { provider, region, why: "denied".to_owned() },

@@ -1,19 +1,19 @@
 //! Providers: accounts at clouds. Their credentials come in here, and never go out.
 
 mod account;
+mod deletion;
 mod upload;
 mod zone_names;
 
 use std::collections::BTreeSet;
 
-use cloud::{Credentials, Kind};
+use cloud::Kind;
 use domain::{
     State,
     envelope::Command,
     id::ProviderId,
     provider::{Provider, ProviderCommand},
     region::Region,
-    rejected::{Reason, Rejected},
     rental::Spend,
 };
 use proto::{convert, v1, v1::providers_server::Providers};
@@ -55,31 +55,6 @@ fn regions_of(state: &State, provider: ProviderId) -> BTreeSet<String> {
 }
 
 impl Api {
-    /// Refuses to forget an account while machines of ours are left there: they would cost money, and nobody would know. A
-    /// cloud that does not answer keeps no provider from being deleted.
-    async fn expect_nothing_left(&self, provider: &str) -> Result<(), Status> {
-        let view = self.view(None).await?;
-        let (state, row) = (view.whole()?, known(&view, provider)?);
-        // The law refuses while VMs have machines there. While it is on hold, they may be another cluster's.
-        if row.is_on_hold(state) || state.vms_at(row.id) > 0 {
-            return Ok(());
-        }
-        let sealer = Sealer::new(&self.files.authority);
-        let opened = sealer.open(state, &row.credentials, &row.id.to_string());
-        let credentials = opened.ok().and_then(|text| Credentials::from_bytes(&text).ok());
-        let Some(credentials) = credentials else { return Ok(()) };
-        let (kind, regions) = (read_kind(row.kind.as_str())?, regions_of(state, row.id));
-        let cluster = self.files.node.cluster;
-        let left = account::rented_by(cluster, kind, &credentials, &row.endpoint, &regions).await;
-        let Some(left) = left.filter(|left| *left > 0) else { return Ok(()) };
-        let message = format!(
-            "machines that this cluster rented are left at provider {}: {left}. Those that no VM needs are deleted within 15 \
-             minutes; `novacron host orphans` lists them",
-            row.name
-        );
-        Err(errors::rejected(Rejected::new(Reason::ProviderInUse, message)))
-    }
-
     /// Opens the account of a provider with new credentials, which must be for the same one.
     async fn reopen(
         &self,
@@ -317,10 +292,15 @@ impl Providers for Api {
         if let Some(before) = self.answered_before(mutation.as_ref(), &message).await? {
             return Ok(answer(before));
         }
-        self.expect_nothing_left(&message.provider).await?;
+        let abandon = self.check_deletion(&message).await?;
         let deleted = self.change(mutation, &message, |seen, _| {
-            let provider = known(seen, &message.provider)?.id;
-            Ok(Command::Provider(ProviderCommand::Delete { provider }))
+            let (state, row) = (seen.whole()?, known(seen, &message.provider)?);
+            // Before protocol 6 the state machine does not check this, and always abandons.
+            if !state.speaks(6) && !abandon {
+                state.expect_released(row)?;
+            }
+            let abandon = abandon && state.speaks(6);
+            Ok(Command::Provider(ProviderCommand::Delete { provider: row.id, abandon }))
         });
         Ok(answer(deleted.await?))
     }
