@@ -126,6 +126,8 @@ const PAUSE: Duration = Duration::from_millis(25);
 const SWEEP_INTERVAL: Duration = Duration::from_secs(10);
 /// After an action that keeps failing.
 const RETRY: Duration = Duration::from_secs(10);
+/// After a provider has refused for good to release a machine: an admin must act first.
+const RETRY_BLOCKED: Duration = Duration::from_secs(60);
 /// Between two requests to a guest that does not shut down.
 const ASK_AGAIN: Duration = Duration::from_secs(1);
 /// Between two looks at a machine that a provider makes, changes or ends.
@@ -186,8 +188,9 @@ impl HostActor {
     ) -> Result<ActorCell, String> {
         let changes = host.driver.changes();
         let (store, images) = (options.store.clone(), options.images.clone());
+        let refusals = options.zones.refusals.clone();
         let state = HostState {
-            tools: Tools { store, host, reporter, images, provider },
+            tools: Tools { store, host, reporter, images, provider, refusals },
             changes,
             stops,
             parallel: options.parallel,
@@ -296,6 +299,10 @@ impl Actor for HostActor {
         let done = state.working.iter().find(|(_, id)| **id == child.get_id());
         let Some(instance) = done.map(|(instance, _)| *instance) else { return Ok(()) };
         state.working.remove(&instance);
+        if failed.as_deref().is_some_and(|why| why != instance::FINISHED) {
+            // One timer for each instance: each further one would start its own endless series of attempts.
+            state.due.retain(|(_, other)| *other != instance);
+        }
         match failed.as_deref() {
             None | Some(instance::FINISHED) => state.ready.push(instance),
             Some(instance::ASKED) => drop(state.due.insert((Instant::now() + ASK_AGAIN, instance))),
@@ -304,11 +311,12 @@ impl Actor for HostActor {
             }
             Some(why) => {
                 metrics::failed(instance::NAME);
-                if why != instance::KNOWN {
+                if why != instance::KNOWN && why != instance::BLOCKED {
                     tracing::warn!(instance = %instance, why, "an action on an instance failed; retrying");
                 }
                 state.ready.remove(instance);
-                state.due.insert((Instant::now() + RETRY, instance));
+                let delay = if why == instance::BLOCKED { RETRY_BLOCKED } else { RETRY };
+                state.due.insert((Instant::now() + delay, instance));
             }
         }
         Ok(())

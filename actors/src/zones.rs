@@ -1,5 +1,6 @@
 //! The zones of providers that this node drives, and what opens the clouds that they are in.
 
+mod credentials;
 mod keeper;
 mod part;
 
@@ -13,11 +14,14 @@ use domain::{
     State,
     host::{Capacity, Host},
     id::{BootId, HostId},
+    provider::Provider,
 };
-use drivers::Driver;
+use drivers::{Driver, DriverError};
+use futures_util::future::BoxFuture;
 use newtype_uuid::GenericUuid;
 
 use crate::host::LocalHost;
+pub(crate) use credentials::Refusals;
 pub(crate) use keeper::{NAME, ZoneKeeper};
 
 /// How long the lease of a zone certainly lasts.
@@ -30,15 +34,25 @@ pub trait Clouds: Send + Sync {
     /// # Errors
     /// Why there is none, for people.
     fn zone(&self, state: &State, host: &Host, left: Left) -> Result<Arc<dyn Driver>, String>;
+
+    /// Asks each region of a provider whether it accepts the credentials, and lets them list machines.
+    fn check_credentials(
+        &self,
+        state: &State,
+        provider: &Provider,
+    ) -> BoxFuture<'static, Result<(), DriverError>>;
 }
 
 /// The zones that this node drives or asks for, for all who need their drivers.
 #[derive(Clone, Default)]
-pub struct Zones(Arc<Mutex<BTreeMap<HostId, Arc<LocalHost>>>>);
+pub struct Zones {
+    hosts: Arc<Mutex<BTreeMap<HostId, Arc<LocalHost>>>>,
+    pub(crate) refusals: Refusals,
+}
 
 impl Zones {
     fn hosts(&self) -> MutexGuard<'_, BTreeMap<HostId, Arc<LocalHost>>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.hosts.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// One of them.

@@ -25,6 +25,9 @@ use crate::{
 
 /// For how many seconds a rented machine is found unwanted before it is deleted; outside of tests for ten minutes.
 const UNWANTED_S: &str = "60";
+/// For how many seconds credentials are refused before their provider is closed; outside of tests for five minutes. Drivers
+/// remember a refused login for one minute.
+const REFUSED_S: &str = "90";
 
 pub(crate) struct Node {
     /// Everything of the node lies in it.
@@ -107,6 +110,7 @@ impl Node {
         command.envs(self.wall_clock.iter().flat_map(WallClock::environment));
         command.env("NOVACRON_TEST_PANICS", self.panics());
         command.env("NOVACRON_TEST_UNWANTED_S", UNWANTED_S);
+        command.env("NOVACRON_TEST_REFUSED_S", REFUSED_S);
         command.arg("run").envs(environment).stdout(Stdio::null()).stderr(log);
         self.process = Some(command.spawn().context("cannot start a node")?);
         Ok(())

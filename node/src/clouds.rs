@@ -1,7 +1,7 @@
 //! Opens the clouds in whose zones this node rents machines.
 
 use std::{
-    collections::BTreeMap,
+    collections::{BTreeMap, BTreeSet},
     sync::{Arc, Mutex, PoisonError},
 };
 
@@ -14,7 +14,8 @@ use domain::{
     provider::Provider,
     sealed::Sealed,
 };
-use drivers::{Driver, Measured};
+use drivers::{Driver, DriverError, ErrorKind, Measured};
+use futures_util::future::BoxFuture;
 
 use crate::sealing::Sealer;
 
@@ -84,5 +85,23 @@ impl actors::Clouds for Clouds {
         let region = self.region(state, provider, &zone.region)?;
         let driver = ZoneDriver::new(region, zone.zone.clone(), self.cluster, left);
         Ok(Arc::new(Measured::new(kind.as_str(), Arc::new(driver))))
+    }
+
+    fn check_credentials(
+        &self,
+        state: &State,
+        provider: &Provider,
+    ) -> BoxFuture<'static, Result<(), DriverError>> {
+        let zones = state.zones_of(provider.id).filter_map(|host| host.zone());
+        let names: BTreeSet<&str> = zones.map(|zone| zone.region.as_str()).collect();
+        let regions: Result<Vec<_>, _> =
+            names.into_iter().map(|name| self.region(state, provider, name)).collect();
+        Box::pin(async move {
+            for region in regions.map_err(|why| DriverError::new(ErrorKind::Permanent, why))? {
+                region.cloud().account().await?;
+                region.cloud().machines().await?;
+            }
+            Ok(())
+        })
     }
 }

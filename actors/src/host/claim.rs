@@ -12,7 +12,7 @@ use guard::since_boot;
 use raft_store::{Consistency, ProposeError};
 use tokio::time::Instant;
 
-use super::{HostState, LocalHost, guarding, instance, regrant::Regrant, rented};
+use super::{HostState, LocalHost, guarding, instance, regrant::Regrant};
 
 /// After the first refusal, and after many: each is an entry of the cluster's log.
 const PAUSE: Duration = Duration::from_millis(500);
@@ -122,7 +122,7 @@ impl HostState {
             Err(error) => {
                 let mut pause = PAUSE;
                 if let Some(provider) = &self.tools.provider {
-                    rented::note_auth(&self.tools.store, provider, &error).await;
+                    self.tools.refusals.note(provider, &error);
                     pause = PAUSE_MAX;
                 }
                 if self.claim.unanswered(pause, standing) {

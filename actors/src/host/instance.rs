@@ -26,6 +26,7 @@ use crate::{
     injected_panic,
     metrics::{self, Wake},
     reporter::Reporter,
+    zones::Refusals,
 };
 
 /// The reason with which an actor ends that has done its work.
@@ -36,6 +37,8 @@ pub(super) const ASKED: &str = "asked";
 pub(super) const PENDING: &str = "pending";
 /// The reason with which one ends that has failed as people know already.
 pub(super) const KNOWN: &str = "it fails as before";
+/// The same, when only an admin can remove the cause and no operation waits any more.
+pub(super) const BLOCKED: &str = "blocked";
 /// Longest time a driver's call may take; after that it may have happened.
 const CALL_TIMEOUT: Duration = Duration::from_millis(limit::DRIVER_CALL_MS_MAX);
 /// Attempts before a failure that may pass is told to people.
@@ -50,6 +53,7 @@ pub(super) struct Tools {
     pub(super) images: Arc<ImageFiles>,
     /// The provider, as its driver was made for it, if the host is a zone.
     pub(super) provider: Option<Arc<Provider>>,
+    pub(super) refusals: Refusals,
 }
 
 /// What is told besides what was seen.

@@ -2,17 +2,15 @@
 //! may pass is waited for: it never fails the VM.
 
 use domain::{
-    envelope::Command,
     id::OperationId,
     instance::{Action, Failure, Instance, Observed, Report},
     limit,
-    provider::{Provider, ProviderCommand},
+    provider::Provider,
 };
 use drivers::{Driver, DriverError, ErrorKind};
 use newtype_uuid::GenericUuid;
-use raft_store::{Consistency, Store};
 
-use super::instance::{KNOWN, More, PENDING, Task, within};
+use super::instance::{BLOCKED, KNOWN, More, PENDING, Task, within};
 
 /// Whether a provider may do later what it has not done now, without a change.
 pub(super) const fn may_pass(kind: ErrorKind) -> bool {
@@ -37,8 +35,10 @@ fn of_the_vm(error: DriverError) -> Option<DriverError> {
     match error.kind {
         // Only a look tells.
         ErrorKind::Ambiguous => None,
-        // The provider speaks nonsense; the VM is as good as before.
-        ErrorKind::Protocol => Some(DriverError::new(ErrorKind::Transient, error.message)),
+        // The provider speaks nonsense or refuses the credentials; the VM is as good as before.
+        ErrorKind::Protocol | ErrorKind::Auth => {
+            Some(DriverError::new(ErrorKind::Transient, error.message))
+        }
         ErrorKind::Transient
         | ErrorKind::Permanent
         | ErrorKind::NotFound
@@ -47,7 +47,6 @@ fn of_the_vm(error: DriverError) -> Option<DriverError> {
         | ErrorKind::Capacity
         | ErrorKind::Throttled
         | ErrorKind::Locked
-        | ErrorKind::Auth
         | ErrorKind::Fenced => Some(error),
     }
 }
@@ -90,39 +89,9 @@ pub(super) fn taken_back(
     market.has_taken_back(row.vm).then(mint)
 }
 
-/// Closes a provider that refuses its credentials, until somebody replaces them. `provider` is the row that the driver was
-/// made for.
-pub(super) async fn note_auth(store: &Store, provider: &Provider, error: &DriverError) {
-    if error.kind != ErrorKind::Auth {
-        return;
-    }
-    // Who has replaced credentials withdraws the old ones.
-    let Ok(newest) = store.read(Consistency::Linearizable).await else { return };
-    let row = newest.state.providers.get(&provider.id);
-    if row.is_none_or(|row| row.credentials != provider.credentials || row.refusal.is_some()) {
-        return;
-    }
-    let why = Some(error.message.clone());
-    let command = ProviderCommand::Refused { provider: provider.id, why };
-    match store.propose_as_node(Command::Provider(command)).await {
-        Ok(answer) => {
-            // Several requests are refused at one moment, and the first entry alone changes the row.
-            let Ok(view) = store.read(Consistency::AtLeast(answer.revision)).await else { return };
-            let row = view.state.providers.get(&provider.id);
-            if row.is_some_and(|row| row.revision == answer.revision) {
-                tracing::error!(provider = %provider.name, %error, "the provider refuses the credentials; replace them with `novacron provider update`");
-            }
-        }
-        Err(failure) => {
-            tracing::debug!(%failure, "that credentials are refused was not recorded");
-        }
-    }
-}
-
 impl Task {
     /// Does it once, and reports what is there then.
     pub(super) async fn rent(&self, provider: &Provider) -> Result<(), String> {
-        let store = &self.tools.store;
         let done = self.act().await;
         let may_go_on = done.as_ref().is_err_and(|error| error.kind != ErrorKind::Permanent);
         let rebooted = done.is_ok() && self.action == Some(Action::Reboot);
@@ -134,10 +103,7 @@ impl Task {
                 } else {
                     tracing::debug!(instance = %self.row.id, action = ?self.action, %error, "a request to a provider failed");
                 }
-                note_auth(store, provider, &error).await;
-                if error.kind == ErrorKind::Auth {
-                    return Err(KNOWN.to_owned());
-                }
+                self.tools.refusals.note(provider, &error);
                 if error.kind == ErrorKind::Fenced {
                     return Err(error.to_string());
                 }
@@ -150,10 +116,10 @@ impl Task {
         let mut seen = match within(self.driver().observe(self.row.vm)).await {
             Ok(seen) => seen,
             Err(error) => {
-                note_auth(store, provider, &error).await;
+                self.tools.refusals.note(provider, &error);
                 return Err(match failure {
+                    _ if error.kind == ErrorKind::Auth => KNOWN.to_owned(),
                     Some(failure) => failure.to_string(),
-                    None if error.kind == ErrorKind::Auth => KNOWN.to_owned(),
                     // The machine is being made or changed, or may turn up.
                     None if may_pass(error.kind) => PENDING.to_owned(),
                     None => format!("cannot observe: {error}"),
@@ -193,7 +159,8 @@ impl Task {
             let seen = Report::seen(self.row.id, self.row.fence, Observed::Absent);
             self.send_report(Report { failure, ..seen }).await?;
         }
-        Err(if is_news { why.to_string() } else { KNOWN.to_owned() })
+        let known = if why.kind.is_permanent() && !self.awaited { BLOCKED } else { KNOWN };
+        Err(if is_news { why.to_string() } else { known.to_owned() })
     }
 
     /// Whether what is seen looks like the end of an action that has failed. That there is no machine says nothing of what was

@@ -35,7 +35,7 @@ impl HostState {
         let observed = match within(self.tools.host.driver.observe_all()).await {
             Ok(observed) => observed,
             Err(error) => {
-                self.note_silence(&error).await;
+                self.note_silence(&error);
                 tracing::warn!(host = %self.tools.host.name, %error, "cannot list the instances on the host; retrying");
                 return;
             }

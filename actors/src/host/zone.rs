@@ -13,7 +13,7 @@ use futures_util::{StreamExt, stream};
 use raft_store::Consistency;
 use tokio::time::Instant;
 
-use super::{HostState, SWEEP_INTERVAL, instance::within, rented::note_auth, sweep::difference};
+use super::{HostState, SWEEP_INTERVAL, instance::within, sweep::difference};
 
 /// Between two looks at all machines of a zone in which nothing is under way.
 const CALM_INTERVAL: Duration = Duration::from_secs(60);
@@ -76,13 +76,13 @@ impl HostState {
     }
 
     /// A provider did not list its machines. If that goes on, another node gets the zone: it may reach the provider.
-    pub(super) async fn note_silence(&self, error: &DriverError) {
+    pub(super) fn note_silence(&self, error: &DriverError) {
         let Some(provider) = &self.tools.provider else { return };
         // Who is throttled was heard; another node would be as well.
         if error.kind != ErrorKind::Throttled {
             self.tools.host.note_refusal(Some(error.to_string()));
         }
-        note_auth(&self.tools.store, provider, error).await;
+        self.tools.refusals.note(provider, error);
     }
 
     /// Asks for each machine that should have been listed. Of one that the provider does not call absent then nothing is

@@ -9,7 +9,10 @@ use raft_store::until_turn;
 use telemetry::Present;
 use tokio::{sync::watch, time::Instant};
 
-use super::part::{Part, part};
+use super::{
+    credentials::CredentialChecks,
+    part::{Part, part},
+};
 use crate::{
     health::wall_ms,
     host::{self, HostActor, LocalHost},
@@ -45,6 +48,7 @@ pub(crate) struct ZonesState {
     unattended: BTreeMap<HostId, Instant>,
     /// What failed, and when it is begun again.
     failures: BTreeMap<HostId, (Failures, Instant)>,
+    checks: CredentialChecks,
 }
 
 impl ZoneKeeper {
@@ -61,6 +65,7 @@ impl ZoneKeeper {
             children: BTreeMap::new(),
             unattended: BTreeMap::new(),
             failures: BTreeMap::new(),
+            checks: CredentialChecks::default(),
         };
         let me = ZoneKeeper { _present: metrics::at_work(NAME) };
         let spawned = Actor::spawn_linked(None, me, state, supervisor).await;
@@ -133,6 +138,7 @@ impl ZonesState {
         let (options, view) = (self.options.clone(), self.options.store.view());
         let Some(clouds) = &options.clouds else { return };
         let (state, node) = (&view.state, options.store.node());
+        self.checks.run(&options.store, &**clouds, state, &options.zones.refusals).await;
         let mut wanted = BTreeMap::new();
         for host in state.hosts.values() {
             let is_wanted = match part(state, host, node) {

@@ -12,6 +12,7 @@ mod canary;
 mod changes;
 mod clones;
 mod clouds;
+mod clouds_refused;
 mod clouds_sick;
 mod clouds_trace;
 mod confirmation;

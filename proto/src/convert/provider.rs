@@ -72,10 +72,10 @@ pub fn condition(state: &State, provider: &Provider) -> (&'static str, String) {
     match &provider.refusal {
         Some(why) => {
             let remedy = format!("`novacron provider update {name} --credentials FILE`");
-            (
-                "refused",
-                format!("the provider refuses the credentials: {why}; replace them with {remedy}"),
-            )
+            let message = format!(
+                "the provider refuses the credentials: {why}; they are tried again from time to time. Replace them with {remedy}"
+            );
+            ("refused", message)
         }
         None => ("ready", String::new()),
     }

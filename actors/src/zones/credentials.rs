@@ -1,0 +1,204 @@
+//! Closes a provider whose cloud keeps refusing its credentials, and reopens it when the cloud accepts them again.
+//!
+//! Clouds refuse good credentials for moments: while a service restarts, or until a new secret has spread. So a refused request
+//! only starts a series of checks, and the first check that succeeds ends it.
+
+use std::{
+    collections::BTreeMap,
+    sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError},
+    time::Duration,
+};
+
+use domain::{
+    State,
+    envelope::Command,
+    id::ProviderId,
+    provider::{Provider, ProviderCommand},
+};
+use drivers::{DriverError, ErrorKind};
+use raft_store::{Consistency, Store};
+use tokio::time::Instant;
+
+use super::Clouds;
+use crate::{errands::Errands, host::within};
+
+/// A provider is closed when its checks have been refused for this long. It is half of a VM operation's default deadline, so that
+/// users see the reason before their operations give up.
+const GRACE: Duration = Duration::from_secs(300);
+/// Shortest and longest interval between two checks.
+const INTERVAL: (Duration, Duration) = (Duration::from_secs(30), Duration::from_secs(600));
+/// A refused request counts for this long. The node that drives a zone lists its machines at least once a minute.
+const RECENT: Duration = Duration::from_secs(90);
+
+/// [`GRACE`], or what a test sets in `NOVACRON_TEST_REFUSED_S`, which a release ignores.
+fn grace() -> Duration {
+    static SECONDS: OnceLock<Option<u64>> = OnceLock::new();
+    let set = || std::env::var("NOVACRON_TEST_REFUSED_S").ok()?.parse().ok();
+    let set = *SECONDS.get_or_init(|| set().filter(|_| cfg!(debug_assertions)));
+    set.map_or(GRACE, Duration::from_secs)
+}
+
+/// When each provider last refused the credentials in a request of this node.
+#[derive(Clone, Default)]
+pub(crate) struct Refusals(Arc<Mutex<BTreeMap<ProviderId, Instant>>>);
+
+impl Refusals {
+    fn lock(&self) -> MutexGuard<'_, BTreeMap<ProviderId, Instant>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Records a failed request, if its credentials were refused.
+    pub(crate) fn note(&self, provider: &Provider, error: &DriverError) {
+        if error.kind == ErrorKind::Auth
+            && self.lock().insert(provider.id, Instant::now()).is_none()
+        {
+            tracing::warn!(provider = %provider.name, %error, "the provider refused the credentials; retrying");
+        }
+    }
+}
+
+/// The checks of one provider's credentials.
+struct Series {
+    began: Instant,
+    next: Instant,
+    /// Factor for the interval.
+    slowdown: u32,
+}
+
+impl Series {
+    fn new(slowdown: u32) -> Series {
+        let now = Instant::now();
+        let mut series = Series { began: now, next: now, slowdown };
+        series.schedule();
+        series
+    }
+
+    fn schedule(&mut self) {
+        let interval = (self.began.elapsed() / 10).clamp(INTERVAL.0, INTERVAL.1) * self.slowdown;
+        self.next = Instant::now() + interval.mul_f64(0.75 + fastrand::f64() / 2.0);
+    }
+
+    /// Starts the next check if it is due. Returns whether its refusal closes the provider.
+    fn start_check(&mut self) -> Option<bool> {
+        (Instant::now() >= self.next).then(|| {
+            self.schedule();
+            self.began.elapsed() >= grace()
+        })
+    }
+}
+
+/// This node's checks of credentials.
+#[derive(Default)]
+pub(super) struct CredentialChecks {
+    /// With the provider's row as it was seen last.
+    series: BTreeMap<ProviderId, (Arc<Provider>, Series)>,
+    /// Checks that are under way. Each returns whether the credentials were accepted.
+    running: Errands<ProviderId, bool>,
+}
+
+impl CredentialChecks {
+    /// Starts the checks that are due.
+    pub(super) async fn run(
+        &mut self,
+        store: &Store,
+        clouds: &dyn Clouds,
+        state: &State,
+        refusals: &Refusals,
+    ) {
+        let ended = self.running.ended().await;
+        let mut refusals = refusals.lock();
+        refusals.retain(|_, at| at.elapsed() < RECENT);
+        let mut before = std::mem::take(&mut self.series);
+        for provider in state.providers.values().filter(|it| !it.is_on_hold(state)) {
+            let (id, is_closed) = (provider.id, provider.refusal.is_some());
+            let series = before.remove(&id);
+            let is_outdated = series.as_ref().is_some_and(|(old, _)| {
+                old.credentials != provider.credentials || (old.refusal.is_some() && !is_closed)
+            });
+            if is_outdated || ended.contains(&(id, true)) {
+                refusals.remove(&id);
+                continue;
+            }
+            // Without recent refusals another node has taken the zones over: the cloud may refuse only this one.
+            let is_refused_here = refusals.contains_key(&id);
+            if !is_closed && !is_refused_here {
+                continue;
+            }
+            // The node that closed the provider may fail. So all other nodes check too, together as often as one.
+            let nodes = u32::try_from(state.nodes.len()).unwrap_or(u32::MAX).max(1);
+            let slowdown = if is_refused_here { 1 } else { nodes };
+            let mut series = series.map_or_else(|| Series::new(slowdown), |(_, series)| series);
+            if let Some(closes) = series.start_check() {
+                let check = within(clouds.check_credentials(state, provider));
+                let (store, provider) = (store.clone(), provider.clone());
+                self.running
+                    .begin(id, async move { record(&store, &provider, check.await, closes).await });
+            }
+            self.series.insert(id, (provider.clone(), series));
+        }
+    }
+}
+
+/// Closes or reopens a provider after a check. Returns whether the credentials were accepted.
+async fn record(
+    store: &Store,
+    provider: &Provider,
+    result: Result<(), DriverError>,
+    closes: bool,
+) -> bool {
+    match &result {
+        Ok(()) if provider.refusal.is_some() => {
+            if set_refusal(store, provider, None).await {
+                tracing::info!(provider = %provider.name, "the provider accepts the credentials again");
+            }
+        }
+        Ok(()) => {}
+        Err(error) if error.kind == ErrorKind::Auth && closes && provider.refusal.is_none() => {
+            if set_refusal(store, provider, Some(error.message.clone())).await {
+                tracing::error!(provider = %provider.name, %error, "the provider refuses the credentials; replace them with `novacron provider update`");
+            }
+        }
+        Err(error) => {
+            tracing::debug!(provider = %provider.name, %error, "a check of the credentials failed");
+        }
+    }
+    result.is_ok()
+}
+
+/// Returns whether the row was changed. It is left alone if it no longer has the credentials that were checked.
+async fn set_refusal(store: &Store, checked: &Provider, why: Option<String>) -> bool {
+    let Ok(newest) = store.read(Consistency::Linearizable).await else { return false };
+    let row = newest.state.providers.get(&checked.id);
+    if row.is_none_or(|row| {
+        row.credentials != checked.credentials || row.refusal.is_some() == why.is_some()
+    }) {
+        return false;
+    }
+    let command = ProviderCommand::Refused { provider: checked.id, why };
+    let proposed = store.propose_as_node(Command::Provider(command)).await;
+    if let Err(error) = &proposed {
+        tracing::debug!(provider = %checked.name, %error, "the result of a check of the credentials was not recorded");
+    }
+    proposed.is_ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn checks_close_only_after_the_grace_period_and_back_off() {
+        let mut series = Series::new(1);
+        let mut checks = Vec::new();
+        for second in 1..=86_400 {
+            tokio::time::advance(Duration::from_secs(1)).await;
+            checks.extend(series.start_check().map(|closes| (second, closes)));
+        }
+        assert!(checks.iter().all(|(second, closes)| *closes == (*second >= 300)), "{checks:?}");
+        let early = checks.iter().filter(|(_, closes)| !closes).count();
+        assert!(early >= 7, "only {early} chances to succeed");
+        let intervals: Vec<_> = checks.windows(2).map(|pair| pair[1].0 - pair[0].0).collect();
+        assert!(intervals.iter().all(|it| (22..=751).contains(it)), "{intervals:?}");
+        assert!(checks.len() < 250, "{} checks in a day", checks.len());
+    }
+}

@@ -1,0 +1,101 @@
+//! Providers that refuse credentials for a while, and providers that are deleted too early.
+
+use client::{
+    Client, Error,
+    v1::{self, providers_client::ProvidersClient, vms_client::VmsClient},
+};
+use cloud::{Fault, Simulated};
+use domain::{envelope::Command, provider::ProviderCommand};
+use drivers::ErrorKind;
+
+use crate::{
+    clouds_sick::{REGION, at, open_accounts},
+    harness::{Lab, create, done},
+    scripted::until,
+};
+
+const PROVIDER: &str = "cloud";
+
+/// A cluster with one VM, `web`, at the simulated cloud with this endpoint.
+async fn renting(endpoint: &str) -> Lab {
+    let lab = Lab::start(1, 1, 0).await;
+    lab.image("tiny").await;
+    let client = lab.client();
+    open_accounts(&client, &[(PROVIDER, endpoint.to_owned())]).await;
+    let made = create(&client, "web", at(PROVIDER)).await.unwrap();
+    assert_eq!(done(&client, &made).await.status, "done");
+    lab
+}
+
+async fn delete_vm(client: &Client) -> v1::Outcome {
+    let mutation = client.mutation().await.unwrap();
+    let request = v1::DeleteVmRequest { mutation, vm: "web".to_owned(), ..Default::default() };
+    let call = async |channel, request| VmsClient::new(channel).delete_vm(request).await;
+    client.call(request, call).await.unwrap()
+}
+
+async fn delete_provider(client: &Client, abandon: Option<bool>) -> Result<v1::Outcome, Error> {
+    let mutation = client.mutation().await.unwrap();
+    let request = v1::DeleteProviderRequest { mutation, provider: PROVIDER.to_owned(), abandon };
+    let call =
+        async |channel, request| ProvidersClient::new(channel).delete_provider(request).await;
+    client.call(request, call).await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn one_refusal_does_not_close_a_provider() {
+    let endpoint = "cloud-that-refuses-once";
+    let (lab, cloud) = (renting(endpoint).await, Simulated::at(endpoint, REGION));
+    let (client, store) = (lab.client(), &lab.cluster.daemons[0].as_ref().unwrap().store);
+    let row = || store.view().state.providers.values().next().unwrap().clone();
+    let before = row();
+    (0..2).for_each(|_| cloud.plant(Fault::Refuse(ErrorKind::Auth)));
+    let changes = [create(&client, "db", at(PROVIDER)).await.unwrap(), delete_vm(&client).await];
+    for change in &changes {
+        assert_eq!(done(&client, change).await.status, "done");
+    }
+    assert_eq!((cloud.planted().len(), cloud.billed().len()), (0, 1));
+    assert_eq!(row(), before, "it was never closed");
+    lab.cluster.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn closed_provider_reopens_when_the_cloud_accepts_the_credentials() {
+    let endpoint = "cloud-that-recovers";
+    let (lab, cloud) = (renting(endpoint).await, Simulated::at(endpoint, REGION));
+    let (client, store) = (lab.client(), &lab.cluster.daemons[0].as_ref().unwrap().store);
+    let provider = *store.view().state.providers.keys().next().unwrap();
+    let refused = ProviderCommand::Refused { provider, why: Some("expired".to_owned()) };
+    store.propose_as_node(Command::Provider(refused)).await.unwrap();
+    let deleted = delete_vm(&client).await;
+    until("it reopens", async || store.view().state.providers[&provider].refusal.is_none()).await;
+    assert_eq!(done(&client, &deleted).await.status, "done");
+    assert_eq!(cloud.billed(), []);
+    lab.cluster.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn unreleased_machines_are_abandoned_only_on_request() {
+    // Whether the cloud can be asked, the field `abandon`, and whether the provider is deleted.
+    for (responds, abandon, is_deleted) in [
+        (true, None, false),
+        (true, Some(true), true),
+        (false, Some(false), false),
+        // As clients did before there was the field.
+        (false, None, true),
+    ] {
+        let endpoint = format!("cloud-that-keeps-machines-{responds}-{is_deleted}");
+        let (lab, cloud) = (renting(&endpoint).await, Simulated::at(&endpoint, REGION));
+        let client = lab.client();
+        (0..1_000).for_each(|_| cloud.plant(Fault::Refuse(ErrorKind::Transient)));
+        cloud.expire(!responds);
+        delete_vm(&client).await;
+        let deleted = delete_provider(&client, abandon).await;
+        assert_eq!(deleted.is_ok(), is_deleted, "{responds} {abandon:?}: {deleted:?}");
+        if let Err(error) = deleted {
+            let error = error.to_string();
+            assert!(error.contains("default/web in ") && error.contains("--abandon"), "{error}");
+        }
+        lab.cluster.stop().await;
+    }
+}
