@@ -5,6 +5,7 @@
 mod access;
 mod adopting;
 mod answer;
+mod delete;
 mod disk;
 mod guest;
 mod index;
@@ -26,6 +27,7 @@ use std::{
 use async_trait::async_trait;
 use domain::{host::Capability, region::Offer};
 use drivers::{DriverError, ErrorKind};
+use futures_util::future;
 use http::Method;
 use serde::Deserialize;
 use tokio::time::Instant;
@@ -34,13 +36,12 @@ use self::{
     disk::{Config, option},
     guest::{Guest, given_up, is_ours, number_of, read_key},
     index::Index,
-    make::{copying, path, size, size_options},
+    make::{path, size, size_options},
     session::{Change, Session, encode},
     untagged::Untagged,
 };
 use crate::{
-    Account, Adopting, Cloud, Credentials, Images, Key, Machine, State, Wanted,
-    adopting::is_adopted, size::offers,
+    Account, Adopting, Cloud, Credentials, Images, Key, Machine, State, Wanted, size::offers,
 };
 
 pub(crate) use access::read;
@@ -54,6 +55,8 @@ const SHUTDOWN_SECONDS: u64 = 5;
 const REBOOT_SECONDS: u64 = 30;
 /// So long after it was to restart, a VM that has stopped is one that starts again.
 const RESTARTS: Duration = Duration::from_secs(45);
+/// How long a node may take to list its VMs.
+const LIST_TIMEOUT: Duration = Duration::from_secs(10);
 /// What an API token must be permitted for all VMs.
 const RIGHTS: [&str; 9] = [
     "VM.Allocate",
@@ -136,6 +139,20 @@ impl Proxmox {
 
     async fn config(&self, node: &str, vmid: u64) -> Result<Config, DriverError> {
         self.session.get("get-vm-config", &format!("{}/config", path(node, vmid))).await
+    }
+
+    /// The VMs of a node; none if it does not respond. A node is online as long as corosync sees it, whatever its API does.
+    async fn guests_on(&self, node: &str) -> Result<Vec<Guest>, DriverError> {
+        let path = format!("/nodes/{}/qemu", encode(node));
+        let late = |_| Err(DriverError::new(ErrorKind::Transient, "no response"));
+        let listed = tokio::time::timeout(LIST_TIMEOUT, self.session.get("list-vms", &path)).await;
+        match listed.unwrap_or_else(late) {
+            Err(error) if error.kind == ErrorKind::Transient => {
+                tracing::warn!(region = self.region, node, %error, "a node of Proxmox VE does not list its VMs");
+                Ok(Vec::new())
+            }
+            listed => listed,
+        }
     }
 
     /// VMs without tags that nobody goes on with, so that they are found and deleted: the keys in their notes, and these.
@@ -234,20 +251,16 @@ impl Cloud for Proxmox {
         self.expect_rights("/vms", &["VM.Audit"]).await?;
         let ours = || index.guests().filter(|guest| guest.key().is_some());
         let nodes: BTreeSet<&str> = ours().map(|guest| guest.node.as_str()).collect();
-        let mut newest = BTreeMap::new();
-        for node in index.nodes().filter(|it| it.status == "online") {
-            if nodes.contains(node.node.as_str()) {
-                let path = format!("/nodes/{}/qemu", encode(&node.node));
-                let guests: Vec<Guest> = self.session.get("list-vms", &path).await?;
-                newest.extend(guests.into_iter().map(|guest| (guest.vmid, guest)));
-            }
-        }
+        let asked = index.nodes().filter(|it| it.status == "online" && nodes.contains(&*it.node));
+        let lists = future::try_join_all(asked.map(|node| self.guests_on(&node.node))).await?;
+        let mut newest: BTreeMap<u64, Guest> =
+            lists.into_iter().flatten().map(|guest| (guest.vmid, guest)).collect();
         let left = self.left_behind(&index).await;
         let machines = index.guests().map(|guest| {
             let known =
                 newest.remove(&guest.vmid).map(|it| Guest { node: guest.node.clone(), ..it });
             let machine = self.machine_of(known.as_ref().unwrap_or(guest));
-            // It is moving, or its node is off.
+            // It is moving, or its node is off or does not respond.
             let is_seen = known.is_some() || machine.key.is_none();
             let state = if is_seen { machine.state } else { State::Changing };
             let machine = Machine { state, ..machine };
@@ -317,33 +330,12 @@ impl Cloud for Proxmox {
 
     async fn resize(&self, id: &str, machine: &str) -> Result<(), DriverError> {
         let (size, guest) = (size(machine)?, self.find(id).await?);
-        self.set(&path(&guest.node, guest.vmid), &size_options(size)).await
+        let config = self.config(&guest.node, guest.vmid).await?;
+        self.set(&path(&guest.node, guest.vmid), &size_options(size, &config)).await
     }
 
-    /// The disks go with the VM. Another VM that has the number stays.
     async fn delete(&self, key: &Key, id: Option<&str>) -> Result<(), DriverError> {
-        let id = id.map_or_else(|| number_of(key).to_string(), str::to_owned);
-        let guest = match self.find(&id).await {
-            Err(error) if error.kind == ErrorKind::NotFound => return Ok(()),
-            guest => guest?,
-        };
-        let config = self.config(&guest.node, guest.vmid).await?;
-        if option(&config, "lock") == "clone" {
-            return Err(copying(guest.vmid));
-        }
-        if !["tags", "description"].iter().any(|of| read_key(option(&config, of)) == Some(*key)) {
-            return Ok(());
-        }
-        if self.machine(&id).await?.state != State::Stopped {
-            self.stop(&id, true).await?;
-        }
-        // Disks of its number that it does not name are left of a copy that broke off. With an adopted VM's number they may be
-        // another cluster's, on a storage that both use.
-        let all = if is_adopted(key.vm) { "0" } else { "1" };
-        let fields = [("purge", "1".to_owned()), ("destroy-unreferenced-disks", all.to_owned())];
-        let path = path(&guest.node, guest.vmid);
-        let change = Change { name: "delete-vm", method: Method::DELETE, path, fields: &fields };
-        self.session.finish(change, Instant::now() + STEP).await
+        self.destroy(key, id).await
     }
 
     async fn console_log(&self, _: &str) -> Result<Vec<u8>, DriverError> {

@@ -48,7 +48,7 @@ fn marked(guest: &Guest, old: &str, key: &Key) -> Result<Option<String>, DriverE
 fn read(config: &Config) -> Examined {
     let system = disk::of_system(config);
     let disk_mib = system.and_then(|(_, size)| size).unwrap_or_default();
-    let protected = config.get("protection").and_then(super::answer::whole) == Some(1);
+    let protected = disk::number(config, "protection") == 1;
     let mut lost = Vec::new();
     for name in disk::of_data(config) {
         lost.push(format!("disk {name}: it stays, is not shown, and is deleted with the VM"));

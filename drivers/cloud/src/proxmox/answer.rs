@@ -9,12 +9,14 @@ use serde_json::Value;
 use crate::http::Answer;
 
 /// What the texts say, in small letters; the first that fits counts.
-const MEANINGS: [(&str, ErrorKind); 16] = [
+const MEANINGS: [(&str, ErrorKind); 18] = [
     ("is locked", ErrorKind::Conflict),
     ("can't lock file", ErrorKind::Conflict),
     ("already exists", ErrorKind::Conflict),
     ("not running", ErrorKind::Conflict),
+    ("is running - destroy failed", ErrorKind::Conflict),
     // Somebody has changed the VM since it was read.
+    ("file change by other user", ErrorKind::Conflict),
     ("modified configuration", ErrorKind::Conflict),
     // The VM is on another node by now: only a list of the whole cluster tells that there is none.
     ("configuration file", ErrorKind::Transient),
@@ -125,6 +127,10 @@ mod tests {
                 false,
                 Transient,
             ),
+            (500, "checksum mismatch (file change by other user?)\n", true, Conflict),
+            (500, "checksum missmatch (file change by other user?)\n", true, Conflict),
+            (500, "detected modified configuration - file changed by other user?", true, Conflict),
+            (500, "VM 100 is running - destroy failed\n", true, Conflict),
             (500, "cluster not ready - no quorum?", true, Transient),
             (500, "MAX 4 vcpus allowed per VM on this node", true, Capacity),
             (500, "storage 'fast' is not available on node 'pve1'", true, Permanent),

@@ -14,6 +14,11 @@ pub(super) fn option<'a>(config: &'a Config, name: &str) -> &'a str {
     config.get(name).and_then(Value::as_str).unwrap_or_default()
 }
 
+/// A numeric or boolean option; 0 if it is not set.
+pub(super) fn number(config: &Config, name: &str) -> u64 {
+    config.get(name).and_then(super::answer::whole).unwrap_or_default()
+}
+
 fn is_drive(name: &str) -> bool {
     let number = BUSES.iter().find_map(|bus| name.strip_prefix(bus));
     number.is_some_and(|number| number.parse::<u8>().is_ok())

@@ -117,6 +117,11 @@ pub(super) fn is_ours(vmid: u64) -> bool {
 /// In the notes of a VM as long as something of it is missing.
 const UNFINISHED: &str = "NovaCron is making this VM.";
 
+/// Whether these are the notes of a VM that is being made.
+pub(super) fn is_unfinished(notes: &str) -> bool {
+    notes.contains(UNFINISHED)
+}
+
 /// What people read in the notes of a VM that is being made.
 pub(super) fn first_notes(wanted: &Wanted) -> String {
     format!("{}\n\n{UNFINISHED}", tags(&wanted.key).replace(';', " "))
@@ -132,7 +137,7 @@ pub(super) fn notes(wanted: &Wanted) -> String {
 /// of a machine, and nobody may use it as one. Else a person has removed its tags.
 pub(super) fn given_up(machine: Machine, key: Key, notes: &str) -> Machine {
     let key = Some(key);
-    if !notes.contains(UNFINISHED) {
+    if !is_unfinished(notes) {
         return Machine { key, ..machine };
     }
     let fault = Some(Reason::new(Cause::Other, "it was begun and never finished"));

@@ -11,7 +11,7 @@ use tokio::time::Instant;
 
 use super::{
     Proxmox,
-    disk::{self, Config, option},
+    disk::{self, Config, number, option},
     guest::{first_notes, notes, number_of, read_key, tags},
     index::Index,
     seed,
@@ -30,10 +30,19 @@ pub(super) fn size(machine: &str) -> Result<Size, DriverError> {
     })
 }
 
-/// The options with a VM's size.
-pub(super) fn size_options(size: Size) -> Vec<(&'static str, String)> {
+/// The options that give a VM with this configuration exactly this size.
+pub(super) fn size_options(size: Size, config: &Config) -> Vec<(&'static str, String)> {
     let (cores, memory) = (size.vcpus.to_string(), size.memory_mib.to_string());
-    vec![("sockets", "1".to_owned()), ("cores", cores), ("memory", memory)]
+    let mut options = vec![("sockets", "1".to_owned()), ("cores", cores), ("memory", memory)];
+    // It limits how many of the cores are plugged in.
+    if config.contains_key("vcpus") {
+        options.push(("delete", "vcpus".to_owned()));
+    }
+    // Proxmox VE may shrink the guest to this much memory, and refuses a VM with less.
+    if number(config, "balloon") > 0 {
+        options.push(("balloon", "0".to_owned()));
+    }
+    options
 }
 
 /// The path of a VM.
@@ -45,10 +54,12 @@ impl Proxmox {
     /// Has a machine made, or what is missing of it.
     pub(super) async fn make(&self, wanted: &Wanted) -> Result<(), DriverError> {
         let until = Instant::now() + PATIENCE;
-        let mut options = size_options(size(&wanted.machine)?);
-        options.extend(seed::options(&wanted.user_data)?);
+        let size = size(&wanted.machine)?;
+        let mut options = seed::options(&wanted.user_data)?;
         // It starts with its node again.
         options.push(("onboot", "1".to_owned()));
+        // A clone inherits the protection of its template, and could not be deleted.
+        options.push(("protection", "0".to_owned()));
         let vmid = number_of(&wanted.key);
         self.untagged.wanted(vmid);
         let index = self.index().await?;
@@ -59,7 +70,7 @@ impl Proxmox {
                 wanted.zone.clone()
             }
         };
-        self.complete(wanted, &node, &options, until).await.map_err(begun)
+        self.complete(wanted, &node, size, options, until).await.map_err(begun)
     }
 
     /// Does what is still missing of a machine that was copied.
@@ -67,7 +78,8 @@ impl Proxmox {
         &self,
         wanted: &Wanted,
         node: &str,
-        options: &[(&str, String)],
+        size: Size,
+        mut options: Vec<(&str, String)>,
         until: Instant,
     ) -> Result<(), DriverError> {
         let vmid = number_of(&wanted.key);
@@ -76,7 +88,8 @@ impl Proxmox {
         if read_key(option(&config, "tags")) == Some(wanted.key) {
             return Ok(());
         }
-        self.set(&path, options).await?;
+        options.extend(size_options(size, &config));
+        self.set(&path, &options).await?;
         self.grow(&path, &config, wanted.disk_mib, until).await?;
         self.power_on(&path, until).await?;
         let done = [("tags", tags(&wanted.key)), ("description", notes(wanted))];

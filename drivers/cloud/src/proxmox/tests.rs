@@ -2,6 +2,8 @@
 //! not as usual.
 
 mod left;
+mod managed;
+mod templates;
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -11,7 +13,7 @@ use std::{
 use axum::{
     Router,
     extract::State as Extract,
-    http::{Method, Uri},
+    http::{Method, StatusCode, Uri},
 };
 use domain::{
     Revision,
@@ -37,7 +39,7 @@ const MODEL: &str = include_str!("model.txt");
 /// A cluster with one template, which remembers what it was asked.
 struct Stand {
     url: String,
-    /// What it says instead of the usual, by path.
+    /// What it says instead of the usual, by path. A number is a status without a body.
     says: BTreeMap<String, Value>,
     asked: Mutex<Vec<(Method, String, String)>>,
 }
@@ -61,6 +63,13 @@ impl Stand {
     fn was_asked(&self, method: &Method, end: &str) -> bool {
         let asked = self.asked.lock().unwrap();
         asked.iter().any(|(of, path, _)| of == method && path.ends_with(end))
+    }
+
+    /// As under HA, the VM still runs when the task that stops it has ended, and stops after the next request for its status.
+    fn has_stopped(&self) -> bool {
+        let asked = self.asked.lock().unwrap();
+        let mut since_stop = asked.iter().skip_while(|(_, path, _)| !path.ends_with("/stop"));
+        since_stop.any(|(_, path, _)| path.ends_with("/current"))
     }
 
     fn usual(&self, method: &Method, path: &str, form: &str) -> Value {
@@ -102,6 +111,7 @@ impl Stand {
                 json!([{ "filename": "pve-root-ca.pem", "fingerprint": fingerprint }])
             }
             ("GET", "qemu") => json!([{ "vmid": vmid, "status": "running", "tags": key }]),
+            ("GET", "current") if self.has_stopped() => machine,
             ("GET", "current") => json!({ "vmid": vmid, "status": "running", "tags": key }),
             ("GET", "config") => {
                 json!({ "description": key, "scsi0": "a:b,size=3G", "ide2": "a:cloudinit,media=cdrom" })
@@ -118,19 +128,23 @@ async fn answer(
     method: Method,
     uri: Uri,
     body: String,
-) -> String {
+) -> Result<String, StatusCode> {
     let path = uri.path().strip_prefix("/api2/extjs").unwrap().to_owned();
     let form = if body.is_empty() { uri.query().unwrap_or_default().to_owned() } else { body };
     let usual = stand.usual(&method, &path, &form);
     let data = stand.says.get(&path).cloned().unwrap_or(usual);
     let is_refused = path.ends_with("/clone") && data.is_null();
     stand.asked.lock().unwrap().push((method, path, form));
+    if let Some(status) = data.as_u64() {
+        return Err(StatusCode::from_u16(status.try_into().unwrap()).unwrap());
+    }
     if is_refused {
         let message = "Linked clone feature is not supported for drive 'scsi0'\n";
-        return json!({ "success": 0, "status": 500, "message": message, "data": null })
-            .to_string();
+        return Ok(
+            json!({ "success": 0, "status": 500, "message": message, "data": null }).to_string()
+        );
     }
-    json!({ "success": 1, "data": data }).to_string()
+    Ok(json!({ "success": 1, "data": data }).to_string())
 }
 
 fn key(since: u64) -> Key {
@@ -237,63 +251,6 @@ async fn every_request_agrees_with_the_schema() {
 async fn upload(cloud: &dyn Cloud) -> Result<String, DriverError> {
     let disk = File { part: Part::Raw, sha256: Digest::sha256(b"hello"), size_bytes: 5 };
     cloud.images().unwrap().upload("debian-12", &disk, Box::pin(&b"hello"[..])).await
-}
-
-/// Its disk is on storage that they do not share, so a copy for another node would be refused.
-#[tokio::test]
-async fn a_disk_becomes_a_template_on_each_node() {
-    let stand = Stand::start(&[]).await;
-    upload(&*stand.open()).await.unwrap();
-    let asked = stand.asked.lock().unwrap().clone();
-    let steps: Vec<(&str, BTreeMap<String, String>)> = asked
-        .iter()
-        .filter(|(method, ..)| method == Method::POST)
-        .map(|(_, path, form)| (path.as_str(), fields(form)))
-        .collect();
-    let [(file, sent), (_, first), (made, _), (_, second), (moved, to), (made_there, _)] =
-        &steps[..]
-    else {
-        panic!("{steps:?}")
-    };
-    assert_eq!(*file, "/nodes/pve1/storage/local/upload");
-    let digest = Digest::sha256(b"hello").to_string();
-    assert_eq!((&sent["checksum"], &sent["content"]), (&digest, &"import".to_owned()));
-    let disk = format!("lvm:0,import-from=local:import/{}", sent["filename"]);
-    for (options, node) in [(first, "pve1"), (second, "pve2")] {
-        assert_eq!(
-            (&options["scsi0"], &options["ide2"]),
-            (&disk, &"lvm:cloudinit".to_owned()),
-            "{node}"
-        );
-    }
-    assert_eq!(*made, format!("/nodes/pve1/qemu/{}/template", first["vmid"]));
-    assert_eq!(*moved, format!("/nodes/pve1/qemu/{}/migrate", second["vmid"]));
-    assert_eq!(to["target"], "pve2");
-    assert_eq!(*made_there, format!("/nodes/pve2/qemu/{}/template", second["vmid"]));
-
-    // Whoever asks again goes on with what is there: on one node all is done, on the other the disk.
-    let there = |vmid: &str, template: u8, lock: &str| {
-        json!({
-            "type": "qemu", "vmid": vmid, "node": "pve1", "template": template, "lock": lock,
-        })
-    };
-    let node = |name: &str| json!({ "type": "node", "node": name, "status": "online" });
-    let (one, two) = (&first["vmid"], &second["vmid"]);
-    for (begun, expected) in [
-        (there(two, 0, ""), Some(2)),
-        (there(two, 1, ""), Some(0)),
-        (there(two, 0, "create"), None),
-    ] {
-        let all = json!([node("pve1"), node("pve2"), there(one, 1, ""), begun]);
-        let file = json!([{ "volid": format!("local:import/{}", sent["filename"]), "size": 5 }]);
-        let content = "/nodes/pve1/storage/local/content";
-        let stand = Stand::start(&[("/cluster/resources", all), (content, file)]).await;
-        let done = upload(&*stand.open()).await;
-        assert_eq!(done.is_ok(), expected.is_some(), "{begun}: {done:?}");
-        let asked = stand.asked.lock().unwrap();
-        let steps = asked.iter().filter(|(method, ..)| method == Method::POST).count();
-        assert_eq!(steps, expected.unwrap_or_default(), "{begun}: {asked:?}");
-    }
 }
 
 /// The list of the whole cluster says what VMs did some seconds ago, and nothing about nodes that are off.

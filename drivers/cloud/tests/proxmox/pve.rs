@@ -1,5 +1,6 @@
 //! What Proxmox VE does and fakepve does not, before fakepve: API tokens can be made, the cluster has an authority, the list of
-//! the whole cluster is late with what VMs do, disks are imported from files, and an answer can be lost.
+//! the whole cluster is late with what VMs do, disks are imported from files, `vcpus` and `balloon` limit a VM's size, and an
+//! answer can be lost.
 
 use std::{
     collections::BTreeMap,
@@ -28,6 +29,8 @@ pub struct Pve {
     pub loses: AtomicBool,
     /// The files that were uploaded to import them, and how large they are.
     files: Mutex<BTreeMap<String, usize>>,
+    /// The option `vcpus` of the VMs that have it, by number. It is read when a VM's options are set.
+    vcpus: Mutex<BTreeMap<u64, Value>>,
     upstream: String,
     client: reqwest::Client,
     login: Value,
@@ -46,8 +49,8 @@ impl Pve {
         let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
         let url = format!("http://{}", listener.local_addr().unwrap());
         let (loses, login) = (AtomicBool::new(false), login["data"].clone());
-        let files = Mutex::default();
-        let pve = Arc::new(Pve { url, loses, files, upstream, client, login });
+        let (files, vcpus) = (Mutex::default(), Mutex::default());
+        let pve = Arc::new(Pve { url, loses, files, vcpus, upstream, client, login });
         let app = Router::new().fallback(answer).with_state(pve.clone());
         tokio::spawn(async move { axum::serve(listener, app).await });
         pve
@@ -55,6 +58,50 @@ impl Pve {
 }
 
 impl Pve {
+    fn request(&self, method: Method, path: &str) -> reqwest::RequestBuilder {
+        let login = |name: &str| self.login[name].as_str().unwrap();
+        self.client
+            .request(method, format!("{}{path}", self.upstream))
+            .header("cookie", format!("PVEAuthCookie={}", login("ticket")))
+            .header("csrfpreventiontoken", login("CSRFPreventionToken"))
+    }
+
+    /// Checks the options in `form` as `update_vm_api` of qemu-server does, and notes whether the VM keeps `vcpus`.
+    async fn set_options(&self, path: &str, form: &str) -> Result<(), &'static str> {
+        let config = self.request(Method::GET, path).send().await.unwrap().text().await.unwrap();
+        let config = serde_json::from_str::<Value>(&config).unwrap()["data"].take();
+        let field =
+            |name: &str| form.split('&').find_map(|it| it.strip_prefix(name)?.strip_prefix('='));
+        let mib = |name: &str| {
+            let old = config[name].to_string();
+            field(name).unwrap_or(old.trim_matches('"')).parse::<u64>().unwrap_or_default()
+        };
+        if field("memory").is_some() && mib("balloon") > mib("memory") {
+            return Err("balloon value too large (must be smaller than assigned memory)\n");
+        }
+        let vmid = path.rsplit('/').nth(1).unwrap().parse().unwrap();
+        let mut vcpus = self.vcpus.lock().unwrap();
+        match config.get("vcpus").filter(|_| field("delete") != Some("vcpus")) {
+            Some(count) => vcpus.insert(vmid, count.clone()),
+            None => vcpus.remove(&vmid),
+        };
+        Ok(())
+    }
+
+    /// A VM with `vcpus` reports that number of CPUs, whatever cores it has.
+    fn limit_cpus(&self, data: &mut Value) {
+        if let Value::Array(guests) = data {
+            return guests.iter_mut().for_each(|guest| self.limit_cpus(guest));
+        }
+        let vcpus = self.vcpus.lock().unwrap();
+        let Some(count) = data["vmid"].as_u64().and_then(|vmid| vcpus.get(&vmid)) else { return };
+        for name in ["cpus", "maxcpu"] {
+            if let Some(cpus) = data.get_mut(name) {
+                *cpus = count.clone();
+            }
+        }
+    }
+
     /// Takes a file to import, or tells which there are.
     fn store(&self, path: &str, body: &str) -> Option<Value> {
         let mut files = self.files.lock().unwrap();
@@ -94,12 +141,15 @@ async fn answer(
         return json!({ "success": 1, "data": data }).to_string().into_response();
     }
     let body = pve.without_import(&body).unwrap_or(body);
-    let login = |name: &str| pve.login[name].as_str().unwrap();
-    let mut request = pve
-        .client
-        .request(method, format!("{}{uri}", pve.upstream))
-        .header("cookie", format!("PVEAuthCookie={}", login("ticket")))
-        .header("csrfpreventiontoken", login("CSRFPreventionToken"));
+    if method == Method::PUT
+        && uri.path().ends_with("/config")
+        && let Err(message) = pve.set_options(uri.path(), &body).await
+    {
+        return json!({ "success": 0, "status": 500, "message": message })
+            .to_string()
+            .into_response();
+    }
+    let mut request = pve.request(method, &uri.to_string());
     if let Some(kind) = headers.get("content-type") {
         request = request.header("content-type", kind).body(body);
     }
@@ -109,6 +159,7 @@ async fn answer(
         return StatusCode::BAD_GATEWAY.into_response();
     }
     let mut told: Value = serde_json::from_str(&text).unwrap();
+    pve.limit_cpus(&mut told["data"]);
     if uri.path().ends_with("/certificates/info") {
         told["data"][0]["filename"] = "pve-root-ca.pem".into();
     }

@@ -1,0 +1,83 @@
+//! Deletes a VM with its disks.
+
+use std::time::Duration;
+
+use drivers::{DriverError, ErrorKind};
+use http::Method;
+use tokio::time::Instant;
+
+use super::{
+    Proxmox, STEP,
+    disk::{Config, number, option},
+    guest::{is_unfinished, number_of, read_key},
+    make::{copying, path},
+    session::Change,
+};
+use crate::{Cloud, Key, State, adopting::is_adopted};
+
+/// How long to wait for a VM to stop. The HA manager acts every 10 s, and so does its agent on the node.
+const STOP_TIMEOUT: Duration = Duration::from_secs(25);
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
+
+impl Proxmox {
+    /// Deletes the VM with this key. Another VM that has the number stays.
+    pub(super) async fn destroy(&self, key: &Key, id: Option<&str>) -> Result<(), DriverError> {
+        let id = id.map_or_else(|| number_of(key).to_string(), str::to_owned);
+        let guest = match self.find(&id).await {
+            Err(error) if error.kind == ErrorKind::NotFound => return Ok(()),
+            guest => guest?,
+        };
+        let config = self.config(&guest.node, guest.vmid).await?;
+        if option(&config, "lock") == "clone" {
+            return Err(copying(guest.vmid));
+        }
+        if !["tags", "description"].iter().any(|of| read_key(option(&config, of)) == Some(*key)) {
+            return Ok(());
+        }
+        let path = path(&guest.node, guest.vmid);
+        self.expect_unprotected(&path, &id, &config).await?;
+        self.power_off(&id).await?;
+        // Disks of its number that it does not name are left of a copy that broke off. With an adopted VM's number they may be
+        // another cluster's, on a storage that both use.
+        let all = if is_adopted(key.vm) { "0" } else { "1" };
+        let fields = [("purge", "1".to_owned()), ("destroy-unreferenced-disks", all.to_owned())];
+        let change = Change { name: "delete-vm", method: Method::DELETE, path, fields: &fields };
+        self.session.finish(change, Instant::now() + STEP).await
+    }
+
+    /// Refuses a protected VM before it is stopped. An unfinished clone has its protection from the template, and loses it.
+    async fn expect_unprotected(
+        &self,
+        path: &str,
+        id: &str,
+        config: &Config,
+    ) -> Result<(), DriverError> {
+        if number(config, "protection") == 0 {
+            return Ok(());
+        }
+        if is_unfinished(option(config, "description")) {
+            return self.set(path, &[("protection", "0".to_owned())]).await;
+        }
+        let message = format!(
+            "VM {id} is protected in Proxmox VE; to have it deleted, run `qm set {id} --protection 0` on its node"
+        );
+        Err(DriverError::new(ErrorKind::Permanent, message))
+    }
+
+    /// Stops a VM and waits for that. Under HA the task only asks the HA manager, and ends while the VM still runs.
+    async fn power_off(&self, id: &str) -> Result<(), DriverError> {
+        if self.machine(id).await?.state == State::Stopped {
+            return Ok(());
+        }
+        let until = Instant::now() + STOP_TIMEOUT;
+        self.stop(id, true).await?;
+        while self.machine(id).await?.state != State::Stopped {
+            if Instant::now() >= until {
+                let message = format!("Proxmox VE has not stopped VM {id} yet");
+                return Err(DriverError::new(ErrorKind::Conflict, message));
+            }
+            tokio::time::sleep(POLL_INTERVAL).await;
+        }
+        Ok(())
+    }
+}

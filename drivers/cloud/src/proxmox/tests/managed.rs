@@ -1,0 +1,92 @@
+//! Options that a clone inherits, VMs under HA, and nodes that hang.
+
+use super::*;
+use crate::proxmox::guest::{first_notes, notes};
+
+fn config_path() -> String {
+    format!("/nodes/pve1/qemu/{}/config", number_of(&key(7)))
+}
+
+/// The fields of each request that has set options.
+fn options_set(stand: &Stand) -> Vec<BTreeMap<String, String>> {
+    let asked = stand.asked.lock().unwrap();
+    let puts =
+        asked.iter().filter(|(method, path, _)| method == Method::PUT && *path == config_path());
+    puts.map(|(.., form)| fields(form)).collect()
+}
+
+#[tokio::test]
+async fn inherited_options_do_not_override_size_or_deletion() {
+    for (option, value, field, expected) in [
+        ("vcpus", json!(2), "delete", Some("vcpus")),
+        ("balloon", json!(2048), "balloon", Some("0")),
+        ("balloon", json!("2048"), "balloon", Some("0")),
+        // Without a minimum the balloon device only reports statistics, and stays.
+        ("cores", json!(4), "balloon", None),
+        ("cores", json!(4), "delete", None),
+    ] {
+        let config =
+            json!({ "description": first_notes(&wanted()), "protection": 1, option: value });
+        let stand = Stand::start(&[(&config_path(), config)]).await;
+        let cloud = stand.open();
+        let id = cloud.create(&wanted()).await.unwrap().id;
+        cloud.resize(&id, "1x1024").await.unwrap();
+        let set = options_set(&stand);
+        let [created, _tags, resized] = &set[..] else { panic!("{set:?}") };
+        for fields in [created, resized] {
+            assert_eq!(fields.get(field).map(String::as_str), expected, "{option}: {fields:?}");
+        }
+        assert_eq!(created["protection"], "0");
+        assert!(!resized.contains_key("protection"), "an admin may have set it since");
+    }
+}
+
+#[tokio::test]
+async fn only_an_unfinished_clone_loses_its_protection() {
+    let vm = json!([{ "type": "qemu", "vmid": number_of(&key(7)), "node": "pve1" }]);
+    for (notes, is_deleted) in [(first_notes(&wanted()), true), (notes(&wanted()), false)] {
+        let config = json!({ "description": notes, "protection": 1 });
+        let stand =
+            Stand::start(&[("/cluster/resources", vm.clone()), (&config_path(), config)]).await;
+        let deleted = stand.open().delete(&key(7), None).await;
+        assert_eq!(deleted.is_ok(), is_deleted, "{deleted:?}");
+        assert_eq!(options_set(&stand).len(), usize::from(is_deleted));
+        assert_eq!(stand.was_asked(&Method::POST, "/stop"), is_deleted);
+        if let Err(error) = deleted {
+            assert!(
+                error.kind == ErrorKind::Permanent && error.message.contains("--protection 0"),
+                "{error}"
+            );
+        }
+    }
+}
+
+#[tokio::test]
+async fn vm_under_ha_is_destroyed_once_it_has_stopped() {
+    let vm = json!([{ "type": "qemu", "vmid": number_of(&key(7)), "node": "pve1" }]);
+    let stand = Stand::start(&[("/cluster/resources", vm)]).await;
+    stand.open().delete(&key(7), None).await.unwrap();
+    let asked = stand.asked.lock().unwrap();
+    let since_stop = asked.iter().skip_while(|(_, path, _)| !path.ends_with("/stop"));
+    let before_delete = since_stop.take_while(|(method, ..)| method != Method::DELETE);
+    assert_eq!(before_delete.filter(|(_, path, _)| path.ends_with("/current")).count(), 2);
+}
+
+#[tokio::test]
+async fn node_that_hangs_does_not_hide_the_vms_of_others() {
+    let node = |name: &str| json!({ "type": "node", "node": name, "status": "online" });
+    let vm = |since: u64, node: &str| {
+        let (vmid, tags) = (number_of(&key(since)), tags(&key(since)));
+        json!({ "type": "qemu", "vmid": vmid, "node": node, "status": "stopped", "tags": tags })
+    };
+    let all = json!([node("pve1"), node("pve2"), vm(7, "pve1"), vm(8, "pve2")]);
+    let both = Ok(vec![(Some(key(7)), State::Running), (Some(key(8)), State::Changing)]);
+    for (status, expected) in
+        [(595, both.clone()), (596, both.clone()), (599, both), (401, Err(ErrorKind::Auth))]
+    {
+        let says = [("/cluster/resources", all.clone()), ("/nodes/pve2/qemu", json!(status))];
+        let found = Stand::start(&says).await.open().machines().await;
+        let found = found.map(|all| all.iter().map(|it| (it.key, it.state)).collect::<Vec<_>>());
+        assert_eq!(found.map_err(|error| error.kind), expected, "{status}");
+    }
+}

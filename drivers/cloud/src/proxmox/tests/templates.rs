@@ -1,0 +1,60 @@
+//! Templates that are made from uploaded disks.
+
+use super::*;
+
+/// Its disk is on storage that they do not share, so a copy for another node would be refused.
+#[tokio::test]
+async fn a_disk_becomes_a_template_on_each_node() {
+    let stand = Stand::start(&[]).await;
+    upload(&*stand.open()).await.unwrap();
+    let asked = stand.asked.lock().unwrap().clone();
+    let steps: Vec<(&str, BTreeMap<String, String>)> = asked
+        .iter()
+        .filter(|(method, ..)| method == Method::POST)
+        .map(|(_, path, form)| (path.as_str(), fields(form)))
+        .collect();
+    let [(file, sent), (_, first), (made, _), (_, second), (moved, to), (made_there, _)] =
+        &steps[..]
+    else {
+        panic!("{steps:?}")
+    };
+    assert_eq!(*file, "/nodes/pve1/storage/local/upload");
+    let digest = Digest::sha256(b"hello").to_string();
+    assert_eq!((&sent["checksum"], &sent["content"]), (&digest, &"import".to_owned()));
+    let disk = format!("lvm:0,import-from=local:import/{}", sent["filename"]);
+    for (options, node) in [(first, "pve1"), (second, "pve2")] {
+        assert_eq!(
+            (&options["scsi0"], &options["ide2"]),
+            (&disk, &"lvm:cloudinit".to_owned()),
+            "{node}"
+        );
+    }
+    assert_eq!(*made, format!("/nodes/pve1/qemu/{}/template", first["vmid"]));
+    assert_eq!(*moved, format!("/nodes/pve1/qemu/{}/migrate", second["vmid"]));
+    assert_eq!(to["target"], "pve2");
+    assert_eq!(*made_there, format!("/nodes/pve2/qemu/{}/template", second["vmid"]));
+
+    // Whoever asks again goes on with what is there: on one node all is done, on the other the disk.
+    let there = |vmid: &str, template: u8, lock: &str| {
+        json!({
+            "type": "qemu", "vmid": vmid, "node": "pve1", "template": template, "lock": lock,
+        })
+    };
+    let node = |name: &str| json!({ "type": "node", "node": name, "status": "online" });
+    let (one, two) = (&first["vmid"], &second["vmid"]);
+    for (begun, expected) in [
+        (there(two, 0, ""), Some(2)),
+        (there(two, 1, ""), Some(0)),
+        (there(two, 0, "create"), None),
+    ] {
+        let all = json!([node("pve1"), node("pve2"), there(one, 1, ""), begun]);
+        let file = json!([{ "volid": format!("local:import/{}", sent["filename"]), "size": 5 }]);
+        let content = "/nodes/pve1/storage/local/content";
+        let stand = Stand::start(&[("/cluster/resources", all), (content, file)]).await;
+        let done = upload(&*stand.open()).await;
+        assert_eq!(done.is_ok(), expected.is_some(), "{begun}: {done:?}");
+        let asked = stand.asked.lock().unwrap();
+        let steps = asked.iter().filter(|(method, ..)| method == Method::POST).count();
+        assert_eq!(steps, expected.unwrap_or_default(), "{begun}: {asked:?}");
+    }
+}
