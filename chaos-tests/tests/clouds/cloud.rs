@@ -1,6 +1,12 @@
 //! What stands in for a cloud, and what it bills: asked by plain HTTP, without the proxy that has faults.
 
-use std::{env, sync::Arc};
+use std::{
+    env,
+    sync::{
+        Arc,
+        atomic::{AtomicUsize, Ordering},
+    },
+};
 
 use axum::http::StatusCode;
 use serde_json::Value;
@@ -20,7 +26,7 @@ pub struct Cloud {
     /// Knows the addresses of Hetzner's servers.
     project: Option<Arc<Project>>,
     /// Things that cost money from the beginning.
-    before: usize,
+    before: AtomicUsize,
 }
 
 impl Cloud {
@@ -61,12 +67,18 @@ impl Cloud {
         let version = if project.is_some() { "/v1" } else { "" };
         let endpoint = format!("{}{version}", proxy.url);
         let client = reqwest::Client::builder().no_proxy().build().unwrap();
-        Some(Cloud { vendor, proxy, endpoint, credentials, url, client, project, before: 0 })
+        let before = AtomicUsize::new(0);
+        Some(Cloud { vendor, proxy, endpoint, credentials, url, client, project, before })
     }
 
     /// Notes what there is already.
-    pub async fn begin(&mut self) {
-        self.before = self.things().await;
+    pub async fn begin(&self) {
+        self.before.store(self.things().await, Ordering::Relaxed);
+    }
+
+    /// A machine that was there at the beginning has become a VM, and will be deleted with it.
+    pub fn note_adoption(&self) {
+        self.before.fetch_sub(1, Ordering::Relaxed);
     }
 
     /// The VMs for which a machine is billed, one for each machine.
@@ -82,7 +94,7 @@ impl Cloud {
 
     /// Whether nothing else costs money than at the beginning: no disk, network card or address.
     pub async fn is_as_before(&self) -> bool {
-        self.things().await == self.before
+        self.things().await == self.before.load(Ordering::Relaxed)
     }
 
     async fn things(&self) -> usize {
@@ -113,7 +125,8 @@ impl Cloud {
         text
     }
 
-    async fn ask(&self, what: &str) -> String {
+    /// Sends a request past the proxy: a path to read, or an action of EC2.
+    pub async fn ask(&self, what: &str) -> String {
         let request = match what.starts_with('/') {
             true => self.client.get(format!("{}{what}", self.url)),
             false => self

@@ -1,7 +1,7 @@
 //! 200 VMs are rented from five clouds at once, through the drivers for them: `make five-clouds`.
 //!
 //! The cluster consists of real processes. Programs on this machine stand in for AWS, Azure, Google, Hetzner and Proxmox VE.
-//! Before each is a proxy of the test, where every fault occurs that a cloud has.
+//! Before each is a proxy of the test, where every fault occurs that a cloud has, and which gives the responses in `scene`.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test that cannot go on fails")]
 #![allow(clippy::print_stdout, reason = "it takes minutes, and says how far it is")]
 
@@ -14,6 +14,8 @@ mod proxy;
 #[path = "../../../drivers/cloud/tests/proxmox/pve.rs"]
 mod pve;
 mod run;
+mod scene;
+mod script;
 mod vendor;
 
 use std::time::{Duration, Instant};
@@ -38,8 +40,12 @@ async fn what_five_clouds_bill_is_what_is_wanted() {
         };
         clouds.push(cloud);
     }
-    let mut run = Run::start(clouds).await;
+    let run = Run::start(clouds).await;
+    let spot_prices = scene::aws::refuse_spot_prices(&run);
     run.offer().await;
+    assert!(spot_prices.count() > 0, "nobody asked for spot prices");
+    drop(spot_prices);
+    scene::aws::profile_with_role(&run);
     run.misbehave().await;
     for wave in 0..WAVES {
         run.make(wave);
@@ -58,6 +64,13 @@ async fn what_five_clouds_bill_is_what_is_wanted() {
     }
     run.settle("what is billed is what is wanted").await;
     run.expect_all_faults();
+    scene::play(&run).await;
+    run.settle("what is billed is what is wanted").await;
+    run.expect_none_was_closed();
+    scene::refused_for_long(&run).await;
+    // The zones have new drivers, which read the prices again.
+    scene::aws::preempted_without_tags(&run).await;
+    run.settle("what is billed is what is wanted").await;
     run.delete_all();
     run.settle("nothing is billed").await;
     run.expect_no_twins();

@@ -16,7 +16,10 @@ use axum::{
 };
 use serde_json::Value;
 
-use super::vendor::{Asks, Refusal, Vendor};
+use super::{
+    script::{Action, Script},
+    vendor::{Asks, Refusal, Vendor},
+};
 
 /// What may befall a request.
 #[derive(Clone, Copy, Debug)]
@@ -60,6 +63,8 @@ pub struct Proxy {
     vendor: &'static Vendor,
     upstream: String,
     pub url: String,
+    /// Its rules come before the faults.
+    pub script: Script,
     client: reqwest::Client,
     seen: Mutex<Seen>,
 }
@@ -72,7 +77,6 @@ struct Seen {
     /// The last answer to each request for a list.
     lists: BTreeMap<String, Answer>,
     late: Option<Instant>,
-    expired: bool,
     /// What a driver has shown last, and was accepted.
     authorization: String,
 }
@@ -103,7 +107,8 @@ impl Proxy {
         let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
         let url = format!("http://{}", listener.local_addr().unwrap());
         let client = reqwest::Client::builder().no_proxy().build().unwrap();
-        let proxy = Arc::new(Proxy { vendor, upstream, url, client, seen: Mutex::default() });
+        let (script, seen) = (Script::default(), Mutex::default());
+        let proxy = Arc::new(Proxy { vendor, upstream, url, script, client, seen });
         let app = Router::new().fallback(answer).with_state(proxy.clone());
         tokio::spawn(async move { axum::serve(listener, app).await });
         proxy
@@ -125,11 +130,6 @@ impl Proxy {
         self.seen().faults.iter().copied().collect()
     }
 
-    /// Accepts credentials again.
-    pub fn renew(&self) {
-        self.seen().expired = false;
-    }
-
     pub fn authorization(&self) -> String {
         self.seen().authorization.clone()
     }
@@ -137,9 +137,6 @@ impl Proxy {
     /// The fault that a request meets with.
     fn fault(&self, asks: Option<Asks>) -> Option<Fault> {
         let mut seen = self.seen();
-        if seen.expired {
-            return Some(Fault::Refuse(Refusal::Expired));
-        }
         let asks = asks?;
         if asks == Asks::List && seen.late.is_some_and(|late| late.elapsed() < LATE) {
             return Some(Fault::Late);
@@ -151,10 +148,8 @@ impl Proxy {
         let next = seen.faults.iter().position(|(whom, _)| *whom == asks)?;
         let (_, fault) = seen.faults.remove(next)?;
         println!("{}: {asks:?} meets with {fault:?}", self.vendor.name);
-        match fault {
-            Fault::Refuse(Refusal::Expired) => seen.expired = true,
-            Fault::Late => seen.late = Some(Instant::now()),
-            Fault::LoseAnswer | Fault::Break | Fault::Page | Fault::Refuse(_) | Fault::Cut => {}
+        if matches!(fault, Fault::Late) {
+            seen.late = Some(Instant::now());
         }
         Some(fault)
     }
@@ -202,10 +197,35 @@ async fn answer(
 ) -> Response {
     let line = format!("{method} {uri} {body}");
     let mut request = Request { method, uri, headers, body };
+    let rules = proxy.script.matching(&line);
+    for rule in &rules {
+        match &rule.action {
+            Action::Respond(status, text) if rule.apply() => {
+                return (StatusCode::from_u16(*status).unwrap(), text.clone()).into_response();
+            }
+            Action::Defer(delay, text) if rule.apply() => {
+                let delay = tokio::time::sleep(*delay);
+                tokio::spawn(async move {
+                    delay.await;
+                    proxy.forward(&request).await;
+                });
+                return text.clone().into_response();
+            }
+            Action::Count => _ = rule.apply(),
+            Action::Respond(..) | Action::Defer(..) | Action::Edit(_) => {}
+        }
+    }
     let asks = proxy.vendor.asks(&line);
     match proxy.fault(asks) {
         None => {
-            let answer = proxy.forward(&request).await;
+            let mut answer = proxy.forward(&request).await;
+            for rule in &rules {
+                let Action::Edit(edit) = &rule.action else { continue };
+                let edited = edit(&answer.text);
+                if edited != answer.text && rule.apply() {
+                    answer.text = edited;
+                }
+            }
             if asks == Some(Asks::List) {
                 proxy.seen().lists.insert(line, answer.clone());
             }

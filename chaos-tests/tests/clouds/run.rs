@@ -24,7 +24,7 @@ const IMAGE: &str = "tiny";
 
 pub struct Run {
     cluster: Cluster,
-    clouds: Vec<Cloud>,
+    pub clouds: Vec<Cloud>,
     /// What commands read.
     files: tempfile::TempDir,
     /// Where the nodes' logs are kept if something is wrong.
@@ -47,15 +47,19 @@ impl Run {
         Run { cluster, clouds, files: tempfile::tempdir().unwrap(), out, begun: Instant::now() }
     }
 
-    fn novacron(&self, arguments: &[&str]) -> String {
-        self.cluster.novacron(0, arguments).unwrap()
+    pub fn cloud(&self, name: &str) -> &Cloud {
+        self.clouds.iter().find(|cloud| cloud.vendor.name == name).unwrap()
     }
 
-    fn rows(&self, noun: &str) -> Vec<Value> {
+    pub fn novacron(&self, arguments: &[&str]) -> String {
+        self.cluster.novacron(0, arguments).unwrap_or_else(|error| self.fail(&format!("{error:#}")))
+    }
+
+    pub fn rows(&self, noun: &str) -> Vec<Value> {
         serde_json::from_str(&self.novacron(&[noun, "list", "--output", "json"])).unwrap()
     }
 
-    fn say(&self, what: &str) {
+    pub fn say(&self, what: &str) {
         println!("{:3.0?} {what}", self.begun.elapsed());
     }
 
@@ -99,8 +103,8 @@ impl Run {
     }
 
     /// Has each cloud go through every fault, each in another order.
-    pub async fn misbehave(&mut self) {
-        for (number, cloud) in self.clouds.iter_mut().enumerate() {
+    pub async fn misbehave(&self) {
+        for (number, cloud) in self.clouds.iter().enumerate() {
             cloud.begin().await;
             cloud.proxy.misbehave(number);
         }
@@ -121,6 +125,14 @@ impl Run {
         self.say(&format!("wave {wave}"));
     }
 
+    /// Creates one VM at a cloud, with further options of `vm create`.
+    pub fn create(&self, cloud: &str, name: &str, options: &[&str]) {
+        let create = format!(
+            "vm create {name} --image {IMAGE} --memory 1G --host-label provider={cloud} --rent 0.50/h --shared-cpus --async"
+        );
+        self.novacron(&create.split(' ').chain(options.iter().copied()).collect::<Vec<_>>());
+    }
+
     /// Deletes the VM of this number in a wave, at each cloud.
     pub fn delete(&self, wave: usize, number: usize) {
         self.delete_vms(
@@ -139,17 +151,13 @@ impl Run {
         self.novacron(&["vm", "delete", "--async"].into_iter().chain(names).collect::<Vec<_>>());
     }
 
-    /// Enters credentials anew where they have expired, and lists what is not yet as it is to be.
+    /// Lists what is not yet as it is to be.
     pub async fn look(&self) -> Vec<String> {
         tokio::time::sleep(LOOK).await;
-        let providers = self.rows("provider");
         let vms = self.rows("vm");
         let mut open = Vec::new();
         for cloud in &self.clouds {
             let name = cloud.vendor.name;
-            if providers.iter().any(|row| row["name"] == name && row["status"] == "refused") {
-                self.renew(cloud);
-            }
             let its = vms.iter().filter(|vm| vm["name"].as_str().unwrap().starts_with(name));
             let mut wanted: Vec<&str> = its.clone().map(|vm| vm["id"].as_str().unwrap()).collect();
             wanted.sort_unstable();
@@ -166,15 +174,13 @@ impl Run {
         open
     }
 
-    fn renew(&self, cloud: &Cloud) {
+    /// Replaces a provider's credentials. Its zones get new drivers then.
+    pub fn enter_credentials(&self, cloud: &Cloud, credentials: &str) -> Result<(), String> {
         let name = cloud.vendor.name;
-        cloud.proxy.renew();
-        let file = self.write(name, &cloud.credentials);
-        // Another fault may keep the cloud from accepting them: then they are entered again.
-        match self.cluster.novacron(0, &["provider", "update", name, "--credentials", &file]) {
-            Ok(_) => self.say(&format!("{name} has credentials again")),
-            Err(error) => self.say(&format!("{error:#}")),
-        }
+        let file = self.write(name, credentials);
+        let updated =
+            self.cluster.novacron(0, &["provider", "update", name, "--credentials", &file]);
+        updated.map(drop).map_err(|error| format!("{error:#}"))
     }
 
     /// Waits until everything is as it is to be.
@@ -190,7 +196,6 @@ impl Run {
                 told = open;
             }
             if begun.elapsed() > CALM {
-                println!("{}", self.novacron(&["vm", "list", "--output", "wide"]));
                 self.fail(&format!("after {CALM:?} it is not so that {so}"));
             }
         }
@@ -205,13 +210,25 @@ impl Run {
 
     /// Nodes delete a machine that was rented twice, so none is left of them; but they log it.
     pub fn expect_no_twins(&self) {
-        if (0..NODES).any(|node| self.cluster.log(node).contains("two machines were rented")) {
+        if self.was_logged("two machines were rented") {
             self.fail("a machine was rented twice");
         }
     }
 
+    pub fn expect_none_was_closed(&self) {
+        if self.was_logged("the provider refuses the credentials") {
+            self.fail("a provider was closed for a refusal that passed");
+        }
+    }
+
+    fn was_logged(&self, text: &str) -> bool {
+        (0..NODES).any(|node| self.cluster.log(node).contains(text))
+    }
+
     /// Keeps the nodes' logs, and ends the test.
-    fn fail(&self, why: &str) -> ! {
+    pub fn fail(&self, why: &str) -> ! {
+        let vms = self.cluster.novacron(0, &["vm", "list", "--output", "wide"]);
+        println!("{}", vms.unwrap_or_default());
         std::fs::create_dir_all(&self.out).unwrap();
         for node in 0..NODES {
             let file = self.out.join(format!("n{}.log", node + 1));

@@ -10,12 +10,12 @@ pub struct Vendor {
     /// What VMs boot from there.
     pub image: &'static str,
     /// Method and part of the request that makes a machine.
-    makes: (&'static str, &'static str),
+    pub makes: (&'static str, &'static str),
     /// Parts of the requests that list machines and what belongs to them.
     lists: &'static [&'static str],
     /// What the cloud calls the way to a list's next page, if lists have pages.
     pub next_page: Option<&'static str>,
-    /// What a refusal looks like, with `CODE` in it.
+    /// What a refusal looks like, with `CODE` and `MESSAGE` in it.
     refusal: &'static str,
     /// Status and code, if the answer has a body, when there are too many requests, the quota is used up, there is no machine left, and the credentials
     /// have expired.
@@ -48,9 +48,9 @@ pub enum Refusal {
     Expired,
 }
 
-const XML: &str = "<Response><Errors><Error><Code>CODE</Code><Message>The test refuses this.</Message></Error></Errors></Response>";
-const JSON: &str = r#"{"error": {"code": "CODE", "message": "The test refuses this: quota or not.",
-    "errors": [{"domain": "global", "reason": "CODE", "message": "The test refuses this."}]}}"#;
+const XML: &str = "<Response><Errors><Error><Code>CODE</Code><Message>MESSAGE</Message></Error></Errors></Response>";
+const JSON: &str = r#"{"error": {"code": "CODE", "message": "MESSAGE",
+    "errors": [{"domain": "global", "reason": "CODE", "message": "MESSAGE"}]}}"#;
 const EXTJS: &str = r#"{"success": 0, "data": null, "status": 500, "message": "CODE"}"#;
 
 pub static VENDORS: [Vendor; 5] = [
@@ -185,7 +185,12 @@ impl Vendor {
     pub fn refuse(&self, why: Refusal) -> (u16, String) {
         match self.codes[why as usize] {
             (status, "") => (status, String::new()),
-            (status, code) => (status, self.refusal.replace("CODE", code)),
+            (status, code) => (status, self.refusal(code, "The test refuses this: quota or not.")),
         }
+    }
+
+    /// The body of a refusal. Proxmox VE has no codes: `code` is its message.
+    pub fn refusal(&self, code: &str, message: &str) -> String {
+        self.refusal.replace("CODE", code).replace("MESSAGE", message)
     }
 }

@@ -1,0 +1,110 @@
+//! Responses that users of the real clouds have reported, each with what must become of the VM that meets it. A scene ends only
+//! when its response was given. The other VMs keep running meanwhile.
+
+pub mod aws;
+mod credentials;
+mod hetzner;
+mod proxmox;
+mod refused;
+
+use std::time::{Duration, Instant};
+
+use serde_json::Value;
+
+use super::{cloud::Cloud, run::Run, script::Rule};
+
+pub use credentials::refused_for_long;
+
+/// Longest wait for one step. Drivers pause for minutes after some responses.
+const TIMEOUT: Duration = Duration::from_secs(300);
+const POLL_INTERVAL: Duration = Duration::from_secs(3);
+
+/// Plays the scenes that can overlap.
+pub async fn play(run: &Run) {
+    tokio::join!(
+        credentials::refused_once(run),
+        refused::launches(run),
+        aws::ended_at_launch(run),
+        aws::stopped_and_restarted(run),
+        hetzner::resized_and_reset(run),
+        proxmox::play(run),
+    );
+}
+
+/// A VM that a scene is about.
+struct Vm<'a> {
+    run: &'a Run,
+    cloud: &'a Cloud,
+    name: String,
+}
+
+impl<'a> Vm<'a> {
+    /// Names a VM that does not exist yet.
+    fn new(run: &'a Run, cloud: &str, name: &str) -> Vm<'a> {
+        Vm { run, cloud: run.cloud(cloud), name: format!("{cloud}-{name}") }
+    }
+
+    /// How its machine's name begins.
+    fn machine_name(&self) -> String {
+        format!("{}-", self.name)
+    }
+
+    fn create(&self) {
+        self.create_with(&[]);
+    }
+
+    fn create_with(&self, options: &[&str]) {
+        self.run.create(self.cloud.vendor.name, &self.name, options);
+    }
+
+    /// Runs `novacron vm VERB NAME OPTIONS…` and does not wait for the operation.
+    fn ask(&self, verb: &str, options: &[&str]) {
+        self.run.novacron(&[&["vm", verb, &self.name, "--async"], options].concat());
+    }
+
+    fn get(&self) -> Value {
+        let text = self.run.novacron(&["vm", "get", &self.name, "--output", "json"]);
+        serde_json::from_str(&text).unwrap()
+    }
+
+    /// Waits until it has this phase and no operation.
+    async fn reaches(&self, phase: &str) -> Value {
+        let is_there = async || {
+            let vm = self.get();
+            vm["phase"] == phase && vm["operation"].as_str().is_none_or(str::is_empty)
+        };
+        until(self.run, &format!("{} is {phase}", self.name), is_there).await;
+        self.get()
+    }
+
+    /// Waits until a rule has applied.
+    async fn meets(&self, rule: &Rule, what: &str) {
+        until(self.run, &format!("{} meets {what}", self.name), async || rule.count() > 0).await;
+    }
+
+    /// Expects it to fail with this reason and to cost nothing then. A start must give it a machine.
+    async fn fails_and_recovers(&self, reason: &str) {
+        let failed = self.reaches("failed").await;
+        assert!(failed["message"].as_str().unwrap().contains(reason), "{reason}: {failed}");
+        assert!(!self.cloud.billed().await.iter().any(|vm| failed["id"] == **vm), "{failed}");
+        self.ask("start", &[]);
+        self.reaches("running").await;
+    }
+
+    async fn delete(&self) {
+        self.ask("delete", &[]);
+        let is_gone = async || !self.run.rows("vm").iter().any(|vm| vm["name"] == *self.name);
+        until(self.run, &format!("{} is deleted", self.name), is_gone).await;
+    }
+}
+
+async fn until(run: &Run, what: &str, is_so: impl AsyncFn() -> bool) {
+    let begun = Instant::now();
+    while !is_so().await {
+        if begun.elapsed() > TIMEOUT {
+            run.fail(&format!("after {TIMEOUT:?} it is not so that {what}"));
+        }
+        tokio::time::sleep(POLL_INTERVAL).await;
+    }
+    run.say(what);
+}
