@@ -146,23 +146,19 @@ async fn record(
     result: Result<(), DriverError>,
     closes: bool,
 ) -> bool {
-    match &result {
-        Ok(()) if provider.refusal.is_some() => {
-            if set_refusal(store, provider, None).await {
-                tracing::info!(provider = %provider.name, "the provider accepts the credentials again");
-            }
+    let is_closed = provider.refusal.is_some();
+    let Err(error) = result else {
+        if is_closed && set_refusal(store, provider, None).await {
+            tracing::info!(provider = %provider.name, "the provider accepts the credentials again");
         }
-        Ok(()) => {}
-        Err(error) if error.kind == ErrorKind::Auth && closes && provider.refusal.is_none() => {
-            if set_refusal(store, provider, Some(error.message.clone())).await {
-                tracing::error!(provider = %provider.name, %error, "the provider refuses the credentials; replace them with `novacron provider update`");
-            }
-        }
-        Err(error) => {
-            tracing::debug!(provider = %provider.name, %error, "a check of the credentials failed");
-        }
+        return true;
+    };
+    tracing::debug!(provider = %provider.name, %error, "a check of the credentials failed");
+    let closes = closes && !is_closed && error.kind == ErrorKind::Auth;
+    if closes && set_refusal(store, provider, Some(error.message.clone())).await {
+        tracing::error!(provider = %provider.name, %error, "the provider refuses the credentials; replace them with `novacron provider update`");
     }
-    result.is_ok()
+    false
 }
 
 /// Returns whether the row was changed. It is left alone if it no longer has the credentials that were checked.
