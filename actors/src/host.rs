@@ -299,26 +299,7 @@ impl Actor for HostActor {
         let done = state.working.iter().find(|(_, id)| **id == child.get_id());
         let Some(instance) = done.map(|(instance, _)| *instance) else { return Ok(()) };
         state.working.remove(&instance);
-        if failed.as_deref().is_some_and(|why| why != instance::FINISHED) {
-            // One timer for each instance: each further one would start its own endless series of attempts.
-            state.due.retain(|(_, other)| *other != instance);
-        }
-        match failed.as_deref() {
-            None | Some(instance::FINISHED) => state.ready.push(instance),
-            Some(instance::ASKED) => drop(state.due.insert((Instant::now() + ASK_AGAIN, instance))),
-            Some(instance::PENDING) => {
-                state.due.insert((Instant::now() + LOOK_AGAIN, instance));
-            }
-            Some(why) => {
-                metrics::failed(instance::NAME);
-                if why != instance::KNOWN && why != instance::BLOCKED {
-                    tracing::warn!(instance = %instance, why, "an action on an instance failed; retrying");
-                }
-                state.ready.remove(instance);
-                let delay = if why == instance::BLOCKED { RETRY_BLOCKED } else { RETRY };
-                state.due.insert((Instant::now() + delay, instance));
-            }
-        }
+        state.reschedule(instance, failed.as_deref());
         Ok(())
     }
 }

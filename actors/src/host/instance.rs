@@ -37,8 +37,6 @@ pub(super) const ASKED: &str = "asked";
 pub(super) const PENDING: &str = "pending";
 /// The reason with which one ends that has failed as people know already.
 pub(super) const KNOWN: &str = "it fails as before";
-/// The same, when only an admin can remove the cause and no operation waits any more.
-pub(super) const BLOCKED: &str = "blocked";
 /// Longest time a driver's call may take; after that it may have happened.
 const CALL_TIMEOUT: Duration = Duration::from_millis(limit::DRIVER_CALL_MS_MAX);
 /// Attempts before a failure that may pass is told to people.

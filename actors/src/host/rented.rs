@@ -10,7 +10,10 @@ use domain::{
 use drivers::{Driver, DriverError, ErrorKind};
 use newtype_uuid::GenericUuid;
 
-use super::instance::{BLOCKED, KNOWN, More, PENDING, Task, within};
+use super::instance::{KNOWN, More, PENDING, Task, within};
+
+/// Ends an action whose failure is known, when only an admin can remove the cause and no operation waits any more.
+pub(super) const BLOCKED: &str = "blocked";
 
 /// Whether a provider may do later what it has not done now, without a change.
 pub(super) const fn may_pass(kind: ErrorKind) -> bool {

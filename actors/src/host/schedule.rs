@@ -2,10 +2,19 @@
 
 use std::collections::BTreeSet;
 
-use domain::{State, event::Change, id::VmId, table::Row};
+use domain::{
+    State,
+    event::Change,
+    id::{InstanceId, VmId},
+    table::Row,
+};
 use tokio::{sync::broadcast::error::RecvError, time::Instant};
 
-use super::{HostState, INTERVAL, PAUSE};
+use super::{
+    ASK_AGAIN, HostState, INTERVAL, LOOK_AGAIN, PAUSE, RETRY, RETRY_BLOCKED, instance,
+    rented::BLOCKED,
+};
+use crate::metrics;
 
 impl HostState {
     /// Finds instances that something happened to.
@@ -42,6 +51,30 @@ impl HostState {
         while let Some((at, instance)) = self.due.first().copied().filter(|(at, _)| *at <= now) {
             self.due.remove(&(at, instance));
             self.ready.push(instance);
+        }
+    }
+
+    /// Schedules the next look at an instance whose action has ended for this reason.
+    pub(super) fn reschedule(&mut self, instance: InstanceId, reason: Option<&str>) {
+        if reason.is_some_and(|why| why != instance::FINISHED) {
+            // One timer for each instance: each further one would start its own endless series of attempts.
+            self.due.retain(|(_, other)| *other != instance);
+        }
+        match reason {
+            None | Some(instance::FINISHED) => self.ready.push(instance),
+            Some(instance::ASKED) => drop(self.due.insert((Instant::now() + ASK_AGAIN, instance))),
+            Some(instance::PENDING) => {
+                self.due.insert((Instant::now() + LOOK_AGAIN, instance));
+            }
+            Some(why) => {
+                metrics::failed(instance::NAME);
+                if why != instance::KNOWN && why != BLOCKED {
+                    tracing::warn!(instance = %instance, why, "an action on an instance failed; retrying");
+                }
+                self.ready.remove(instance);
+                let delay = if why == BLOCKED { RETRY_BLOCKED } else { RETRY };
+                self.due.insert((Instant::now() + delay, instance));
+            }
         }
     }
 
