@@ -1499,7 +1499,8 @@ var disks = {
     always: "until deleted",
     rollBack: "Roll back",
     rollBackTitle: (vm, name) => `Roll ${vm} back to ${name}?`,
-    rollBackEffect: "All its disks return to that moment. A running guest is powered off and started again. What the disks have now is kept as a snapshot for a day.",
+    rollBackSkips: (volume, why) => `Volume ${volume} is not rolled back: ${why}.`,
+    rollBackEffect: "Its disks return to that moment. A running guest is powered off and started again. What the disks have now is kept as a snapshot for a day.",
     deleteTitle: (name) => `Delete the snapshot ${name}?`,
     deleteEffect: "The VM keeps its data. It can no longer return to that moment."
   }
@@ -2805,7 +2806,7 @@ function takeSnapshot(vm) {
     )
   );
 }
-function rollBack({ vm = "", name = "", project = "" }) {
+function rollBack({ vm = "", name = "", project = "", skippedVolumes = [] }) {
   openDialog(
     a3(
       Act,
@@ -2816,7 +2817,10 @@ function rollBack({ vm = "", name = "", project = "" }) {
         confirm: vm,
         command: () => novacron("vm rollback", [vm, name], { project: inProject(project) }),
         run: async () => say(asked("rollback", vm), (await change("POST", `${snapshots({ project, name: vm })}${to`/${name}`}:rollBack`)).operation),
-        children: a3("p", { children: s3.rollBackEffect })
+        children: [
+          a3("p", { children: s3.rollBackEffect }),
+          skippedVolumes.map((volume) => a3("p", { children: a3("strong", { children: s3.rollBackSkips(volume.name ?? "", volume.message ?? "") }) }, volume.name))
+        ]
       }
     )
   );

@@ -1954,6 +1954,14 @@ export interface components {
             /** @description RFC 3339: when it ends. */
             until?: string;
         };
+        /** @description A volume that a rollback does not restore. */
+        SkippedVolume: {
+            /** @description The reason for users, with the remedy if there is one. */
+            message?: string;
+            name?: string;
+            /** @description attached_later, detached, used_elsewhere or deleted. */
+            reason?: string;
+        };
         /** @description All disks of a VM, its volumes too, as they were at one moment. */
         Snapshot: {
             /** @description RFC 3339. */
@@ -1970,12 +1978,16 @@ export interface components {
             /** @description Unique among the snapshots of the VM. */
             name?: string;
             project?: string;
+            /** @description The volumes that a rollback leaves as they are: those that the VM had at that moment, or has now. */
+            skippedVolumes?: components["schemas"]["SkippedVolume"][];
             /** @description The VM's configuration at that moment. */
             spec?: components["schemas"]["VmSpec"];
             /** @description taking or ready. */
             state?: string;
             /** @description The name of its VM. */
             vm?: string;
+            /** @description The names of the volumes that a rollback restores. */
+            volumes?: string[];
         };
         /** @description Names a snapshot in the project. */
         SnapshotOfVm: {
@@ -2584,6 +2596,7 @@ export type SetSettingRequest = components['schemas']['SetSettingRequest'];
 export type SetSilenceRequest = components['schemas']['SetSilenceRequest'];
 export type Setting = components['schemas']['Setting'];
 export type Silence = components['schemas']['Silence'];
+export type SkippedVolume = components['schemas']['SkippedVolume'];
 export type Snapshot = components['schemas']['Snapshot'];
 export type SnapshotOfVm = components['schemas']['SnapshotOfVm'];
 export type SnapshotRequest = components['schemas']['SnapshotRequest'];
