@@ -20,7 +20,7 @@ mod upload;
 
 use std::{
     collections::{BTreeMap, BTreeSet},
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    sync::Arc,
     time::Duration,
 };
 
@@ -51,10 +51,6 @@ const STEP: Duration = Duration::from_secs(40);
 /// How long Proxmox VE waits for a guest that it has asked to shut down. Nothing else can be done with the VM meanwhile, and
 /// the guest goes on shutting down after that.
 const SHUTDOWN_SECONDS: u64 = 5;
-/// The same for a restart. A guest that takes longer goes on as it was.
-const REBOOT_SECONDS: u64 = 30;
-/// So long after it was to restart, a VM that has stopped is one that starts again.
-const RESTARTS: Duration = Duration::from_secs(45);
 /// How long a node may take to list its VMs.
 const LIST_TIMEOUT: Duration = Duration::from_secs(10);
 /// What an API token must be permitted for all VMs.
@@ -77,15 +73,13 @@ pub(crate) fn open(
     region: &str,
 ) -> Result<Arc<dyn Cloud>, DriverError> {
     let session = Session::new(credentials, endpoint, region)?;
-    let (region, restarting, untagged) = (region.to_owned(), Mutex::default(), Untagged::default());
-    Ok(Arc::new(Proxmox { session, region, restarting, untagged }))
+    let (region, untagged) = (region.to_owned(), Untagged::default());
+    Ok(Arc::new(Proxmox { session, region, untagged }))
 }
 
 struct Proxmox {
     session: Session,
     region: String,
-    /// When VMs were to restart. In between they have stopped, as if their guests had shut down.
-    restarting: Mutex<BTreeMap<String, Instant>>,
     untagged: Untagged,
 }
 
@@ -170,25 +164,6 @@ impl Proxmox {
         found
     }
 
-    fn restarting(&self) -> MutexGuard<'_, BTreeMap<String, Instant>> {
-        self.restarting.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
-    fn note_restart(&self, id: &str) {
-        let mut restarting = self.restarting();
-        restarting.retain(|_, at| at.elapsed() < RESTARTS);
-        restarting.insert(id.to_owned(), Instant::now());
-    }
-
-    fn machine_of(&self, guest: &Guest) -> Machine {
-        let mut machine = guest.machine();
-        let since = self.restarting().get(&machine.id).copied();
-        if machine.state == State::Stopped && since.is_some_and(|at| at.elapsed() < RESTARTS) {
-            machine.state = State::Changing;
-        }
-        machine
-    }
-
     /// Has a VM's power or guest changed.
     async fn switch(
         &self,
@@ -201,8 +176,8 @@ impl Proxmox {
         let path = format!("{}/status/{to}", path(&guest.node, guest.vmid));
         let change = Change { name, method: Method::POST, path, fields };
         match to {
-            // Their tasks wait for the guest.
-            "shutdown" | "reboot" => self.session.change(change).await.map(drop),
+            // Its task waits for the guest.
+            "shutdown" => self.session.change(change).await.map(drop),
             _ => self.session.finish(change, Instant::now() + STEP).await,
         }
     }
@@ -259,7 +234,7 @@ impl Cloud for Proxmox {
         let machines = index.guests().map(|guest| {
             let known =
                 newest.remove(&guest.vmid).map(|it| Guest { node: guest.node.clone(), ..it });
-            let machine = self.machine_of(known.as_ref().unwrap_or(guest));
+            let machine = known.as_ref().unwrap_or(guest).machine();
             // It is moving, or its node is off or does not respond.
             let is_seen = known.is_some() || machine.key.is_none();
             let state = if is_seen { machine.state } else { State::Changing };
@@ -276,7 +251,7 @@ impl Cloud for Proxmox {
         let Guest { node, vmid, .. } = self.find(id).await?;
         let path = format!("{}/status/current", path(&node, vmid));
         let guest: Guest = self.session.get("get-vm", &path).await?;
-        Ok(self.machine_of(&Guest { node, ..guest }))
+        Ok(Guest { node, ..guest }.machine())
     }
 
     async fn create(&self, wanted: &Wanted) -> Result<Machine, DriverError> {
@@ -308,13 +283,11 @@ impl Cloud for Proxmox {
     }
 
     async fn start(&self, id: &str) -> Result<(), DriverError> {
-        self.restarting().remove(id);
         let guest = self.find(id).await?;
         self.power_on(&path(&guest.node, guest.vmid), Instant::now() + STEP).await
     }
 
     async fn stop(&self, id: &str, force: bool) -> Result<(), DriverError> {
-        self.restarting().remove(id);
         if force {
             return self.switch("stop-vm", id, "stop", &[]).await;
         }
@@ -323,9 +296,7 @@ impl Cloud for Proxmox {
     }
 
     async fn reboot(&self, id: &str) -> Result<(), DriverError> {
-        let timeout = [("timeout", REBOOT_SECONDS.to_string())];
-        self.note_restart(id);
-        self.switch("reboot-vm", id, "reboot", &timeout).await
+        self.switch("reset-vm", id, "reset", &[]).await
     }
 
     async fn resize(&self, id: &str, machine: &str) -> Result<(), DriverError> {

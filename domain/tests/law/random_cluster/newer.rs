@@ -28,7 +28,7 @@ impl RandomCluster {
     /// One that uses all commands, as far as the protocol knows them. Each third one rents machines.
     pub fn with_all_commands(seed: u64, protocol: u32) -> RandomCluster {
         let mut world = World::speaking(protocol);
-        if protocol > 4 && seed % 3 == 0 {
+        if protocol > 4 && seed.is_multiple_of(3) {
             world.open_account();
         }
         RandomCluster { uses_all: true, ..RandomCluster::of(world, seed, protocol) }
@@ -221,11 +221,19 @@ impl RandomCluster {
 
     /// A command about something else than VMs and hosts.
     fn other(&mut self) -> Next {
-        let is_other = |command: &Command| match command {
-            Command::Cluster(_) | Command::Node(_) | Command::Host(_) | Command::Canary(_) => false,
-            Command::Vm(_) | Command::Volume(_) | Command::Snapshot(_) => false,
-            Command::Instance(_) | Command::Operation(_) => false,
-            _ => true,
+        let is_other = |command: &Command| {
+            !matches!(
+                command,
+                Command::Cluster(_)
+                    | Command::Node(_)
+                    | Command::Host(_)
+                    | Command::Canary(_)
+                    | Command::Vm(_)
+                    | Command::Volume(_)
+                    | Command::Snapshot(_)
+                    | Command::Instance(_)
+                    | Command::Operation(_)
+            )
         };
         ("other", self.chance.of(commands().into_iter().filter(is_other)))
     }

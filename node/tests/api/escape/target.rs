@@ -44,7 +44,8 @@ impl Target {
             "memory_mib" => Some(64.into()),
             "timeout_ms" | "size_mib" => Some(1.into()),
             // Looks, amounts and rules for them.
-            "accept_losses"
+            "abandon"
+            | "accept_losses"
             | "api_address"
             | "apart_from"
             | "author"
