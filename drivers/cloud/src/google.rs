@@ -92,14 +92,7 @@ impl Google {
         if let Some(gib) = kept.get(id) {
             return Ok(*gib);
         }
-        let found: Image = self.session.ask(image).await.map_err(|error| {
-            if !matches!(error.kind, ErrorKind::NotFound | ErrorKind::Auth) {
-                return error;
-            }
-            let message =
-                format!("{}; map the image to one that the project may use", error.message);
-            DriverError::new(ErrorKind::Permanent, message)
-        })?;
+        let found: Image = self.session.ask(image).await?;
         let gib = found.disk_size_gb.parse().unwrap_or_default();
         kept.insert(id.to_owned(), gib);
         Ok(gib)

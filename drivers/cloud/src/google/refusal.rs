@@ -40,6 +40,12 @@ pub(super) fn refused(call: &Call, answer: &Answer) -> DriverError {
         // The request has no condition that could fail: an organization policy forbids it.
         return DriverError::new(ErrorKind::Permanent, error.message);
     }
+    // A refused token says nothing about the image, and may pass.
+    let is_forbidden = answer.status == 403 && error.kind == ErrorKind::Auth;
+    if call.name.starts_with("images.") && (is_forbidden || error.kind == ErrorKind::NotFound) {
+        let message = format!("{}; map the image to one that the project may use", error.message);
+        return DriverError::new(ErrorKind::Permanent, message);
+    }
     error
 }
 
@@ -76,7 +82,7 @@ mod tests {
     use serde_json::json;
 
     use super::*;
-    use crate::google::request::set_labels;
+    use crate::google::request::{image, set_labels};
 
     fn call(changes: bool) -> Call {
         if changes { Call::change("x", Method::POST, "x") } else { Call::get("x", "x") }
@@ -115,6 +121,19 @@ mod tests {
         let changed = "Labels fingerprint either invalid or resource labels have changed";
         let labels = set_labels("x", &BTreeMap::new(), "old");
         check_call(&labels, 412, ("conditionNotMet", changed), ErrorKind::Conflict);
+    }
+
+    #[test]
+    fn only_a_missing_or_forbidden_image_fails_the_vm() {
+        for id in ["mine", "family/mine"] {
+            for (status, code, expected) in [
+                (404, "notFound", ErrorKind::Permanent),
+                (403, "forbidden", ErrorKind::Permanent),
+                (401, "authError", ErrorKind::Auth),
+            ] {
+                check_call(&image(id).unwrap(), status, (code, "No."), expected);
+            }
+        }
     }
 
     /// A proxy says that while it lacks a route.
