@@ -87,7 +87,7 @@ fn time(mut run: impl FnMut()) -> Duration {
     (0..5).map(once).min().unwrap()
 }
 
-/// What each command, and each question of a host, takes in a cluster of this size.
+/// Times each command, and a host's queries, in a cluster of this size.
 fn measure(vms: u128) -> Vec<(String, Duration)> {
     let state = cluster(vms);
     let command = |command: Command| {

@@ -1,4 +1,4 @@
-//! Hashes what an entry has changed, so that nodes can compare their states. Nobody reads the bytes back.
+//! Hashes what an entry has changed, so that nodes can compare their states. The bytes are never decoded.
 //!
 //! During an upgrade, nodes of two releases apply the same entries. So the bytes contain only the fields that are set,
 //! each with its name, and enum variants have their names too: a field or variant that only the newer release has

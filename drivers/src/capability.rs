@@ -94,7 +94,7 @@ pub trait Market: Send + Sync {
     /// A message for users about the last observation: why the provider stopped the machine, or refused its new type.
     fn notice(&self, vm: VmId) -> Option<String>;
 
-    /// What the provider lacks according to this refusal, if that is not the machine type.
+    /// The cause of this refusal, if it is not the machine type.
     fn shortage(&self, refusal: &DriverError) -> Option<Shortage>;
 
     /// Reboots a machine in place, and asks the guest first where the provider can.

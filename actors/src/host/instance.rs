@@ -39,7 +39,7 @@ pub(super) const PENDING: &str = "pending";
 pub(super) const KNOWN: &str = "it fails as before";
 /// Longest time a driver's call may take; after that it may have happened.
 const CALL_TIMEOUT: Duration = Duration::from_millis(limit::DRIVER_CALL_MS_MAX);
-/// Attempts before a failure that may pass is told to people.
+/// Attempts before a transient failure is reported.
 const ATTEMPTS: usize = 5;
 
 /// What work on a host's instances is done with.

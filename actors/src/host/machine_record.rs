@@ -13,7 +13,7 @@ use drivers::{Driver, DriverError, ExpectedMachine};
 
 use super::instance::Task;
 
-/// Tells a zone's driver which machines the rows have, so that it can ask for each by its id.
+/// Passes the rows' machines to a zone's driver, so that it can ask for each by its id.
 pub(super) fn expect(driver: &dyn Driver, state: &State, zone: HostId) {
     let Some(market) = driver.market() else { return };
     let machines = state.instances_on(zone).filter_map(|row| {
@@ -59,7 +59,7 @@ impl Task {
         complete(self.driver(), &self.tools.store.view().state, &self.row, report)
     }
 
-    /// What a provider lacks according to its refusal. Protocol 5 has no field for that.
+    /// The cause of a provider's refusal. Protocol 5 has no field for that.
     pub(super) fn shortage(&self, refusal: &DriverError) -> Option<Shortage> {
         let market = self.driver().market().filter(|_| self.tools.store.view().state.speaks(6));
         market?.shortage(refusal)

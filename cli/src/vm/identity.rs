@@ -23,7 +23,7 @@ pub(super) fn for_clone(origin: &v1::VmSpec) -> v1::VmSpec {
     spec
 }
 
-/// Tells the user what the clone does not take from its origin, and what it still shares with it.
+/// Prints what the clone does not take from its origin, and what it still shares with it.
 pub(super) fn explain_clone(vm: &str, origin: &v1::VmSpec, clone: &v1::VmSpec) {
     let addresses = fixed_addresses(&origin.network_config);
     if !addresses.is_empty() && clone.network_config.is_empty() {

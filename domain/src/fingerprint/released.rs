@@ -1,4 +1,4 @@
-//! What the fingerprints of protocol 5 depend on. It is as in the release a5b2af1b, so nothing here ever changes: a type
+//! The layout that fingerprints of protocol 5 depend on. It is that of a5b2af1b, so nothing here ever changes: a type
 //! that gets another name keeps the old one for serde, and fields and variants keep their order.
 
 /// The variants of `Change` and `RowKey`, in the order of a5b2af1b.

@@ -52,7 +52,7 @@ pub struct Closed {
 /// The key in [`Zone::closed`] that closes every machine type.
 const ALL_TYPES: &str = "all types";
 
-/// What a provider lacks when it refuses a machine, if that is not the machine type. Since protocol 6.
+/// The cause of a provider's refusal, if it is not the machine type. Since protocol 6.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Shortage {

@@ -75,7 +75,7 @@ pub(super) fn note(draft: &mut Draft, old: &Instance, vm: &Vm, report: &Report) 
     true
 }
 
-/// Stops counting a machine that is missing. A start chooses a machine anew, if that is still allowed.
+/// Stops counting a machine that is missing. The next start chooses a new machine, if that is still allowed.
 pub(super) fn lose_machine(state: &State, instance: &mut Instance) {
     let rental = instance.rental.take();
     if state.speaks(6) {

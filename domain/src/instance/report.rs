@@ -128,7 +128,7 @@ pub struct Report {
     /// The rented machine that was seen. Since protocol 6.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub machine: Option<Arc<MachineRecord>>,
-    /// What the provider lacks, if it refused the machine for another reason than its type. Since protocol 6.
+    /// The cause of the provider's refusal, if it is not the machine type. Since protocol 6.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub shortage: Option<Shortage>,
 }

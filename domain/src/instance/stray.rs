@@ -13,7 +13,7 @@ use crate::{
     id::{HostId, InstanceId, NodeId, VmId},
 };
 
-/// What a host does with a stray.
+/// A host's action on a stray.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum StrayAction {
     /// Leave it as it is: it may be all that is left of its VM.
@@ -36,14 +36,14 @@ pub struct Found {
     pub host: HostId,
     /// The host's fence when it saw the stray.
     pub fence: Fence,
-    /// What the driver saw.
+    /// The state that the driver observed.
     pub observed: Observed,
     /// The number of starts that the driver has counted.
     pub starts: u32,
 }
 
 impl State {
-    /// What a host is to do with a stray of `vm`.
+    /// Decides what a host does with a stray of `vm`.
     #[must_use]
     pub fn stray_action(&self, vm: VmId, stray: Observed) -> StrayAction {
         let executes = match stray {
@@ -95,8 +95,8 @@ impl State {
     }
 }
 
-/// Makes a stray its VM's instance, unless the state has changed since the host decided so. What the old host has of the
-/// VM becomes a stray.
+/// Makes a stray its VM's instance, unless the state has changed since the host decided so. The instance on the old host
+/// becomes a stray.
 pub(super) fn claim(draft: &mut Draft, node: NodeId, found: Found) {
     let state = draft.state();
     let Some(host) = state.hosts.get(&found.host) else { return };
@@ -121,7 +121,7 @@ pub(super) fn claim(draft: &mut Draft, node: NodeId, found: Found) {
         starts: found.starts,
         ended: None,
         failure: None,
-        // The host's next report tells whether its guard knows the guest.
+        // The host's next report shows whether its guard knows the guest.
         guarded: false,
         addresses: Vec::new(),
         ..Instance::clone(&old)

@@ -147,7 +147,7 @@ pub(super) fn reindex(state: &mut State, old: Option<&Operation>, new: Option<&O
     }
 }
 
-/// Refuses an operation if its queue is full. One that replaces a waiting operation needs no room.
+/// Refuses an operation if its queue is full. An operation that replaces a waiting one always fits.
 ///
 /// From protocol 6 on a full queue still takes a share from each project, and the migrations of drains, which the leader
 /// limits itself.

@@ -3,7 +3,7 @@
 use super::Snapshot;
 use crate::{State, name::Name, volume::Attachment};
 
-/// What a rollback to a snapshot does with one volume.
+/// The effect of a rollback on one volume.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Coverage {
     /// The volume returns to the snapshot.

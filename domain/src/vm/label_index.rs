@@ -54,7 +54,7 @@ impl LabelIndex {
         shift(&mut self.selectors, old.and_then(selector), new.and_then(selector));
     }
 
-    /// The VMs of a project that have the rarest label of a selector. Those that match the selector are among them.
+    /// The VMs of a project that have the rarest label of a selector. They include all VMs that match it.
     pub(super) fn candidates(&self, project: &Name, selector: &Labels) -> Vec<VmId> {
         let with = |label: Label| {
             let found = self.labels.range((project.clone(), label.clone(), first_id())..);

@@ -211,7 +211,7 @@ fn attach(
         return Err(Rejected::new(Reason::LimitReached, message));
     }
     let place = Some(place(&old, &vm, &host)?);
-    // The host merges layers that are older than `since`. Those of this VM's snapshots must stay.
+    // The host merges layers that are older than `since`. The layers of this VM's snapshots must stay.
     let before = current.or(old.previous).filter(|before| before.vm == vm.id);
     let since = before.map_or(Layer::begun(draft.revision()), |before| before.since);
     let change = current.map_or(vm.changes + 1, |current| current.change);

@@ -8,7 +8,7 @@ use newtype_uuid::GenericUuid;
 use super::{Home, Place, Volume, Whose};
 use crate::{id::VolumeId, name::Name, table::shift, vm::Vm};
 
-/// A copy that is to be removed: where it is, the name of its pool, its owner and its number.
+/// A copy to remove: its place, the name of its pool, its owner and its number.
 type Removal = (Place, Option<Name>, Whose, u64);
 
 /// The index.
@@ -18,7 +18,7 @@ pub(crate) struct FileWork {
     removals: OrdSet<Removal>,
 }
 
-/// What one row adds to the index.
+/// One row's entries in the index.
 #[derive(Default)]
 pub(crate) struct Entries {
     moves: Option<Whose>,

@@ -14,7 +14,7 @@ use crate::{
     vm,
 };
 
-/// Marks a volume for removal by a host. One that has no files is deleted at once.
+/// Marks a volume for removal by a host. A volume without files is deleted at once.
 pub(super) fn remove(draft: &mut Draft, volume: &Volume) {
     match volume.place {
         None => draft.delete::<Volume>(volume.id),

@@ -23,7 +23,7 @@ fn claim(world: &mut World, observed: Observed) {
     world.node(Command::Instance(InstanceCommand::Found(vec![found]))).unwrap();
 }
 
-/// Lets time pass in which these hosts renew their leases.
+/// Advances the time while these hosts renew their leases.
 fn wait(world: &mut World, hosts: &[u128], ms: u64) {
     for _ in 0..ms.div_ceil(10_000) {
         let rows = hosts.iter().map(|host| (id(*host), world.state.hosts[&id(*host)].fence));
@@ -32,7 +32,7 @@ fn wait(world: &mut World, hosts: &[u128], ms: u64) {
     }
 }
 
-/// What host 1, on which the backup has the VM running, has reported since the restore.
+/// The state of host 1 after the restore. The backup has the VM running there.
 #[derive(Clone, Copy, Debug)]
 enum OldHost {
     Nothing,
@@ -86,7 +86,7 @@ fn a_guest_that_was_migrated_after_the_backup_keeps_running() {
     let vm = &world.state.vms[&id(1)];
     assert_eq!(world.state.host_of(vm).unwrap().id, id(2));
     assert_eq!((world.state.phase(vm), action(&world, 1)), (Phase::Running, Action::Rest));
-    // What host 1 still has of it is set aside.
+    // Host 1 sets its old instance aside.
     assert_eq!(world.state.stray_action(id(1), STOPPED), StrayAction::SetAside);
 }
 

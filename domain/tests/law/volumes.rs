@@ -32,7 +32,7 @@ fn fail(world: &mut World, vm: u128, observed: Observed, permanent: bool, messag
     world.node(Command::Instance(InstanceCommand::Report(vec![report]))).unwrap();
 }
 
-/// What happens to volume 1, which VM 1 and VM 2 can attach.
+/// A step in the life of volume 1, which VM 1 and VM 2 can attach.
 #[derive(Clone, Copy, Debug)]
 enum Step {
     Attach(u128),
