@@ -1,6 +1,10 @@
 //! One action on one instance: do it, see what is there, report it. A driver's answer proves nothing,
 //! so what is reported is always what was observed.
 
+mod actor;
+
+pub(super) use actor::InstanceActor;
+
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use backon::{BackoffBuilder, ExponentialBuilder};
@@ -15,19 +19,11 @@ use domain::{
     trace::Trace,
 };
 use drivers::{Departure, Driver, DriverError, ErrorKind, Observation, Order};
-use ractor::{Actor, ActorProcessingErr, ActorRef};
 use raft_store::{Consistency, Store};
-use telemetry::{Present, trace::Span};
-use tracing::Instrument;
+use telemetry::trace::Span;
 
 use super::{LocalHost, rented};
-use crate::{
-    files::ImageFiles,
-    injected_panic,
-    metrics::{self, Wake},
-    reporter::Reporter,
-    zones::Refusals,
-};
+use crate::{files::ImageFiles, reporter::Reporter, zones::Refusals};
 
 /// The reason with which an actor ends that has done its work.
 pub(super) const FINISHED: &str = "finished";
@@ -350,52 +346,3 @@ pub(crate) async fn within<T>(
 }
 
 pub(super) const NAME: &str = "instance";
-
-pub(super) struct InstanceActor {
-    _present: Present,
-}
-
-impl InstanceActor {
-    pub(super) fn new() -> InstanceActor {
-        InstanceActor { _present: metrics::at_work(NAME) }
-    }
-}
-
-impl Actor for InstanceActor {
-    type Msg = Wake;
-    /// Handed on from future to future while an actor begins, and large.
-    type State = Box<Task>;
-    type Arguments = Box<Task>;
-
-    async fn pre_start(
-        &self,
-        me: ActorRef<Wake>,
-        task: Box<Task>,
-    ) -> Result<Box<Task>, ActorProcessingErr> {
-        me.cast(Wake::now())?;
-        Ok(task)
-    }
-
-    async fn handle(
-        &self,
-        me: ActorRef<Wake>,
-        wake: Wake,
-        task: &mut Box<Task>,
-    ) -> Result<(), ActorProcessingErr> {
-        wake.taken(NAME);
-        injected_panic::may_panic();
-        // It is large, and would be moved with each future around it.
-        let run = Box::pin(task.run().instrument(task.context.clone()));
-        let done = match task.trace {
-            Some(trace) => telemetry::trace::within(trace, run).await,
-            None => run.await,
-        };
-        let reason = match done {
-            Ok(()) if matches!(task.action, Some(Action::Shutdown { .. })) => ASKED.to_owned(),
-            Ok(()) => FINISHED.to_owned(),
-            Err(why) => why,
-        };
-        me.stop(Some(reason));
-        Ok(())
-    }
-}

@@ -1,0 +1,61 @@
+//! The actor that runs one task on an instance. Its exit reason says when the host should look at the instance again.
+
+use domain::instance::Action;
+use ractor::{Actor, ActorProcessingErr, ActorRef};
+use telemetry::Present;
+use tracing::Instrument;
+
+use super::{ASKED, FINISHED, NAME, Task};
+use crate::{
+    injected_panic,
+    metrics::{self, Wake},
+};
+
+pub(in crate::host) struct InstanceActor {
+    _present: Present,
+}
+
+impl InstanceActor {
+    pub(in crate::host) fn new() -> InstanceActor {
+        InstanceActor { _present: metrics::at_work(NAME) }
+    }
+}
+
+impl Actor for InstanceActor {
+    type Msg = Wake;
+    /// Handed on from future to future while an actor begins, and large.
+    type State = Box<Task>;
+    type Arguments = Box<Task>;
+
+    async fn pre_start(
+        &self,
+        me: ActorRef<Wake>,
+        task: Box<Task>,
+    ) -> Result<Box<Task>, ActorProcessingErr> {
+        me.cast(Wake::now())?;
+        Ok(task)
+    }
+
+    async fn handle(
+        &self,
+        me: ActorRef<Wake>,
+        wake: Wake,
+        task: &mut Box<Task>,
+    ) -> Result<(), ActorProcessingErr> {
+        wake.taken(NAME);
+        injected_panic::may_panic();
+        // It is large, and would be moved with each future around it.
+        let run = Box::pin(task.run().instrument(task.context.clone()));
+        let done = match task.trace {
+            Some(trace) => telemetry::trace::within(trace, run).await,
+            None => run.await,
+        };
+        let reason = match done {
+            Ok(()) if matches!(task.action, Some(Action::Shutdown { .. })) => ASKED.to_owned(),
+            Ok(()) => FINISHED.to_owned(),
+            Err(why) => why,
+        };
+        me.stop(Some(reason));
+        Ok(())
+    }
+}
