@@ -71,7 +71,7 @@ upgrade-next: ## Upgrade five nodes of the last release under faults to a progra
 	scripts/cargo-all build
 	scripts/previous
 	scripts/previous next
-	for program in target/debug/novacron* target/debug/chaos-tests; do [ -d "$$program" ] || cp -n "$$program" target/next/ || true; done
+	cp target/debug/{chaos-tests,novacron-driver-simulator,novacron-lab-{power,reaper,rpc-proxy,watchdog}} target/next/
 	target/next/chaos-tests run --seconds 240 --previous target/previous/novacron $(if $(SEED),--seed $(SEED))
 
 .PHONY: planted
@@ -97,7 +97,7 @@ clouds: ## The drivers for clouds against the real services of OpenStack, and ag
 	$(MAKE) five-clouds
 
 .PHONY: five-clouds
-five-clouds: ## 200 VMs rented through the drivers for five clouds at once, while each has every fault; what is billed must be what is wanted.
+five-clouds: ## 200 VMs rented through the drivers for five clouds at once, while each has every fault; what is billed must be what is wanted. About 10 minutes.
 	scripts/cargo-all build
 	scripts/cargo-all test --no-run --test=clouds
 	scripts/clouds $(STAND_INS:%=--%) scripts/cargo-all test --test=clouds -- --nocapture || [ $$? = 69 ]
