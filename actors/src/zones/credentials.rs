@@ -90,7 +90,7 @@ impl Series {
 /// This node's checks of credentials.
 #[derive(Default)]
 pub(super) struct CredentialChecks {
-    /// With the provider's row as it was seen last.
+    /// Each series with the last version of its provider's row.
     series: BTreeMap<ProviderId, (Arc<Provider>, Series)>,
     /// Checks that are under way. Each returns whether the credentials were accepted.
     running: Errands<ProviderId, bool>,

@@ -151,7 +151,7 @@ impl Run {
         self.novacron(&["vm", "delete", "--async"].into_iter().chain(names).collect::<Vec<_>>());
     }
 
-    /// Lists what is not yet as it is to be.
+    /// Lists the differences from the desired state.
     pub async fn look(&self) -> Vec<String> {
         tokio::time::sleep(LOOK).await;
         let vms = self.rows("vm");

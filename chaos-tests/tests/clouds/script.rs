@@ -5,7 +5,7 @@ use std::{
     time::Duration,
 };
 
-/// What the proxy does with a request that a rule matches.
+/// The proxy's action on a request that matches a rule.
 pub enum Action {
     /// Responds with this status and body. The request is not carried out.
     Respond(u16, String),

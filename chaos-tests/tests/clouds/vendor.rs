@@ -15,7 +15,7 @@ pub struct Vendor {
     lists: &'static [&'static str],
     /// What the cloud calls the way to a list's next page, if lists have pages.
     pub next_page: Option<&'static str>,
-    /// What a refusal looks like, with `CODE` and `MESSAGE` in it.
+    /// The template of a refusal, with `CODE` and `MESSAGE` in it.
     refusal: &'static str,
     /// Status and code, if the answer has a body, when there are too many requests, the quota is used up, there is no machine left, and the credentials
     /// have expired.

@@ -6,7 +6,7 @@
 //! A node that is to stop announces its absence: the lease lasts until that is over, and the host's silence means
 //! nothing until then. When the node is back, it ends the absence in three steps:
 //!
-//! 1. It requests a new lease. That has a higher fence, inherits the absence, and does not count on a guard yet.
+//! 1. It requests a new lease. The lease has a higher fence, inherits the absence, and does not count on a guard yet.
 //! 2. It passes the new lease to the guard, which replaces its deadline and refuses the old fence from then on.
 //! 3. It reports the guard under the new fence. Only this shortens the lease.
 

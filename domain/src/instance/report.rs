@@ -125,7 +125,7 @@ pub struct Report {
     /// The provider has taken the machine back: if the VM may start elsewhere, it does so by this operation.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub taken_back: Option<OperationId>,
-    /// The rented machine that was seen. Since protocol 6.
+    /// The rented machine that the driver observed. Since protocol 6.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub machine: Option<Arc<MachineRecord>>,
     /// The cause of the provider's refusal, if it is not the machine type. Since protocol 6.

@@ -123,7 +123,7 @@ fn is_heard(draft: &Draft, host: HostId) -> bool {
     draft.state().hosts.get(&host).is_some_and(|host| host.is_reachable())
 }
 
-/// The operation, if it is to be kept for a user to retry. From protocol 6 on that is only the newest stuck operation of
+/// Returns the operation if it must stay for a retry. From protocol 6 on that is only the newest stuck operation of
 /// each VM, which limits their number.
 pub(super) fn resumable(draft: &Draft, id: OperationId) -> Option<Operation> {
     let state = draft.state();
