@@ -3,6 +3,7 @@
 use std::{sync::Arc, time::Duration};
 
 use domain::{
+    Feature,
     envelope::Command,
     id::HostId,
     instance::{Instance, InstanceCommand, Phase, Reached, Role},
@@ -35,7 +36,7 @@ impl Turn for Finder {
     async fn take(&mut self, options: &StaffOptions) {
         let state = options.store.view().state.clone();
         // Older nodes would stop at what is told here.
-        if !state.speaks(5) {
+        if !state.has(Feature::GuestAddresses) {
             return;
         }
         let all = self.turns.is_multiple_of(SELDOM);

@@ -11,7 +11,7 @@
 use std::{sync::Arc, time::Duration};
 
 use domain::{
-    Fence, State,
+    Feature, Fence, State,
     envelope::Command,
     host::{HostCommand, is_extended},
     id::{HostId, VmId},
@@ -72,9 +72,9 @@ pub async fn leave(store: &Store, hosts: &[Arc<LocalHost>], why: Leave) {
 }
 
 async fn announce(store: &Store, rows: &[(Arc<LocalHost>, (HostId, Fence))], why: Leave) {
-    let (speaks, lasts) = {
+    let (has_absences, lasts) = {
         let state = &store.view().state;
-        (state.speaks(5), Duration::from_millis(state.setting(why.lasts())))
+        (state.has(Feature::Absences), Duration::from_millis(state.setting(why.lasts())))
     };
     let ttl = lease_for(lasts);
     let away = HostCommand::Away {
@@ -83,7 +83,7 @@ async fn announce(store: &Store, rows: &[(Arc<LocalHost>, (HostId, Fence))], why
         with_guests: why == Leave::Machine,
     };
     let asked = since_boot();
-    let decided = match speaks {
+    let decided = match has_absences {
         true => {
             let proposed = store.propose_as_node(Command::Host(away));
             match tokio::time::timeout(DECIDES_WITHIN, proposed).await {

@@ -4,7 +4,7 @@
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use domain::{
-    State,
+    Feature, State,
     cluster::PROTOCOL_VERSION,
     envelope::Command,
     id::NodeId,
@@ -42,7 +42,7 @@ impl Turn for Health {
             hosts_not_taken_up: Default::default(),
         };
         let view = options.store.view();
-        if view.state.speaks(5) {
+        if view.state.has(Feature::RefusedHosts) {
             let refused = options
                 .hosts
                 .iter()

@@ -2,7 +2,7 @@
 
 use std::{io, time::Duration};
 
-use domain::{envelope::Command, image::ImageCommand};
+use domain::{Feature, envelope::Command, image::ImageCommand};
 use raft_store::{Consistency, Store};
 
 use crate::{files::ImageFiles, root::StaffOptions, routine::Turn};
@@ -34,7 +34,7 @@ impl Turn for ImageReplicas {
             {
                 tracing::warn!(image = %image.name, %error, "cannot copy an image to this node; retrying");
             }
-            if state.speaks(5)
+            if state.has(Feature::ImageSizes)
                 && let Some(disk_mib) = files.measure(image)
             {
                 // Some of its VMs are counted each time, and it has a size when all are.

@@ -3,7 +3,7 @@
 use std::{sync::Arc, time::Duration};
 
 use domain::{
-    Fence,
+    Feature, Fence,
     envelope::{Command, Outcome},
     host::{HostCommand, is_extended},
     id::HostId,
@@ -30,7 +30,8 @@ impl Turn for LeaseRenewal {
         for rows in held(store, &options.driven()).chunks(limit::BATCH_MAX) {
             // Before anything is sent: what the guards count from must not lie later than what the
             // others count from.
-            let (asked, answers) = (since_boot(), store.view().state.speaks(5));
+            let (asked, answers) =
+                (since_boot(), store.view().state.has(Feature::RenewalResponses));
             let renew = HostCommand::Renew(rows.iter().map(|(_, row)| *row).collect());
             let answer = match store.propose_as_node(Command::Host(renew)).await {
                 Ok(answer) => answer,

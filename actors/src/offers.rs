@@ -6,7 +6,7 @@
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use domain::{
-    Revision, State,
+    Feature, Revision, State,
     envelope::Command,
     host::Host,
     id::ProviderId,
@@ -102,7 +102,7 @@ async fn read(
         Err(error) => {
             tracing::warn!(provider = %row.name, region, %error, "cannot read the region's machine types; retrying");
             // The first reason is kept: a provider words it differently each time.
-            if state.speaks(6) && old.is_none_or(|old| old.failure.is_none()) {
+            if state.has(Feature::OfferFailures) && old.is_none_or(|old| old.failure.is_none()) {
                 let (provider, region, why) = (*provider, region.clone(), error.message);
                 let command = ProviderCommand::OffersFailed { provider, region, why };
                 if let Err(error) = store.propose_as_node(Command::Provider(command)).await {
@@ -112,7 +112,7 @@ async fn read(
             return again(RETRY);
         }
     };
-    if !state.speaks(6) {
+    if !state.has(Feature::OfferDisks) {
         offers.iter_mut().for_each(|offer| offer.disk_mib = 0);
     }
     // The cheapest are kept if there are more than a region may have.

@@ -6,7 +6,7 @@ use std::{
 };
 
 use crate::{
-    Draft, State, access, codec,
+    Draft, Feature, State, access, codec,
     envelope::{Envelope, Outcome},
     event::Event,
     fingerprint::{self, Format},
@@ -200,8 +200,12 @@ fn accept(state: &mut State, mut draft: Draft, envelope: &Envelope) -> Outcome {
         // Thousands of rows are not copied again and again while it grows.
         const ROW_BYTES: usize = 1024;
         effect.reserve(ROW_BYTES * (1 + event.changes.len()));
-        if state.speaks(5) {
-            let format = if state.speaks(6) { Format::Named } else { Format::Protocol5 };
+        if state.has(Feature::Fingerprints) {
+            let format = if state.has(Feature::SparseFingerprints) {
+                Format::Named
+            } else {
+                Format::Protocol5
+            };
             fingerprint::append(&mut effect, &*event, format);
         } else {
             codec::append(&mut effect, &*event);

@@ -2,8 +2,9 @@
 
 use serde::{Deserialize, Serialize};
 
+pub use crate::protocol::{PROTOCOL_OLDEST, PROTOCOL_VERSION};
 use crate::{
-    Draft, Revision, State, alert,
+    Draft, Revision, alert,
     credential::Credential,
     follow::{Consequence, follow},
     host,
@@ -21,19 +22,6 @@ use crate::{
     table::Resource,
     token::JoinToken,
 };
-
-/// The newest protocol version that this program understands. What is in force is [`State::protocol_version`]; nothing
-/// newer is proposed.
-///
-/// | version | since then |
-/// |---|---|
-/// | 4 | the oldest that was released |
-/// | 5 | [`Command::protocol`](crate::envelope::Command::protocol) says which commands and fields came; the rules that changed ask [`State::speaks`] |
-/// | 6 | the same; fingerprints cover only the fields that are set |
-pub const PROTOCOL_VERSION: u32 = 6;
-
-/// The oldest protocol version that was released: no cluster speaks an older one.
-pub const PROTOCOL_OLDEST: u32 = 4;
 
 /// Who the cluster is.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -216,21 +204,6 @@ fn raise(draft: &mut Draft, to: u32) -> Result<(), Rejected> {
     }
     draft.raise(to);
     Ok(())
-}
-
-impl State {
-    /// Whether this protocol version, or a newer one, is in force.
-    #[must_use]
-    pub const fn speaks(&self, protocol: u32) -> bool {
-        self.protocol_version >= protocol
-    }
-
-    /// The newest protocol version that every member said it understands.
-    #[must_use]
-    pub fn protocol_common(&self) -> u32 {
-        let all = self.nodes.values().map(|node| node.protocol_max);
-        all.min().unwrap_or(self.protocol_version)
-    }
 }
 
 fn found(draft: &mut Draft, founding: Founding) -> Result<(), Rejected> {

@@ -6,7 +6,7 @@ use std::{
 };
 
 use crate::{
-    Revision, State,
+    Feature, Revision, State,
     alert::{Subject, Trend, Voters},
     canary::Canary,
     cluster::{Cluster, Mark},
@@ -136,7 +136,7 @@ impl Draft {
         R::reindex(self.change(), Some(&old), None);
         R::follows(Some(&old), None, &mut self.looks);
         let removed = R::change(Row::Delete(key));
-        if self.state.speaks(5)
+        if self.state.has(Feature::EventProjects)
             && removed.project().is_none()
             && let Some(project) = old.project()
         {

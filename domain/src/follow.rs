@@ -17,7 +17,7 @@ use std::collections::BTreeSet;
 pub(crate) use consequence::Consequence;
 
 use crate::{
-    Draft, host,
+    Draft, Feature, host,
     id::{HostId, VmId},
     operation, vm,
 };
@@ -65,7 +65,7 @@ fn look_again(draft: &mut Draft) {
             Some(Look::Place(vm)) => operation::begin(draft, vm),
             Some(Look::Vm(vm)) => {
                 settle(draft, vm);
-                if !draft.state().speaks(5) {
+                if !draft.state().has(Feature::EagerRechecks) {
                     // Protocol 4 takes one step of a migration for each report.
                     draft.overlook(Look::Vm(vm));
                 }

@@ -56,9 +56,11 @@ mod draft;
 mod fingerprint;
 mod follow;
 mod noun;
+mod protocol;
 mod revision;
 
 pub use apply::{Applied, Applier};
 pub use draft::Draft;
+pub use protocol::Feature;
 pub use revision::{Fence, Revision};
 pub use state::State;

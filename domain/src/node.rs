@@ -11,7 +11,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    Revision, State,
+    Feature, Revision, State,
     id::{Digest, NodeId, StoreId},
     limit,
     name::Name,
@@ -141,7 +141,9 @@ impl State {
     pub fn full_disk(&self) -> Option<&Node> {
         let limit = self.setting(Key::DiskFullPercent);
         // One that is gone may have died of it, and tells nothing of what was freed since.
-        let counts = |node: &Node| !self.speaks(5) || self.condition_of(node.id).is_some();
+        let counts = |node: &Node| {
+            !self.has(Feature::FullDiskExpiry) || self.condition_of(node.id).is_some()
+        };
         let full = |node: &&std::sync::Arc<Node>| {
             u64::from(node.disk_used_percent) >= limit && counts(node)
         };

@@ -23,7 +23,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    Draft, Revision, State, limit,
+    Draft, Feature, Revision, State, limit,
     name::Name,
     rejected::{Rejected, Violation},
     table::{Resource, Table},
@@ -105,7 +105,7 @@ fn existing<'a>(state: &'a State, name: &Name) -> Result<&'a Arc<Project>, Rejec
 pub(crate) fn make(draft: &mut Draft, name: Name) -> Result<(), Rejected> {
     let state = draft.state();
     draft.room_for("projects", state.projects.len(), limit::PROJECTS_MAX)?;
-    let isolated = state.speaks(5);
+    let isolated = state.has(Feature::Tenants);
     let made = if isolated { draft.revision() } else { Revision::ZERO };
     draft.put(Project { made, ..Project::new(name, isolated) });
     Ok(())

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use domain::{
-    State,
+    Feature, State,
     host::Shortage,
     id::HostId,
     instance::{Failure, Instance, Observed, Phase, Report, Role},
@@ -25,7 +25,8 @@ pub(super) fn expect(driver: &dyn Driver, state: &State, zone: HostId) {
 
 /// The machine that the driver saw for the row, unless it was rented under another key.
 fn seen(driver: &dyn Driver, state: &State, row: &Instance) -> Option<MachineRecord> {
-    let machine = driver.market().filter(|_| state.speaks(6))?.machine(row.vm)?;
+    let machine =
+        driver.market().filter(|_| state.has(Feature::MachineRecords))?.machine(row.vm)?;
     row.rental.as_ref().is_none_or(|rental| rental.since == machine.since).then_some(machine)
 }
 
@@ -61,7 +62,10 @@ impl Task {
 
     /// The cause of a provider's refusal. Protocol 5 has no field for that.
     pub(super) fn shortage(&self, refusal: &DriverError) -> Option<Shortage> {
-        let market = self.driver().market().filter(|_| self.tools.store.view().state.speaks(6));
+        let market = self
+            .driver()
+            .market()
+            .filter(|_| self.tools.store.view().state.has(Feature::Shortages));
         market?.shortage(refusal)
     }
 }

@@ -2,7 +2,7 @@
 //! Both take a new grant.
 
 use domain::{
-    State,
+    Feature, State,
     host::{Grant, Host},
 };
 use raft_store::ProposeError;
@@ -38,7 +38,7 @@ fn is_needed(state: &State, host: &Host, grant: &Grant) -> bool {
         foreign: machine.foreign,
     };
     let was_away = state.leases.get(&host.id).is_some_and(|lease| lease.absence.is_some());
-    current != *grant || (was_away && state.speaks(6))
+    current != *grant || (was_away && state.has(Feature::AbsenceEnds))
 }
 
 impl HostState {

@@ -4,7 +4,7 @@
 use std::{collections::BTreeMap, time::Duration};
 
 use domain::{
-    State,
+    Feature, State,
     envelope::Command,
     host::HostCommand,
     id::VmId,
@@ -114,7 +114,9 @@ impl HostState {
         const PATIENCE: Duration = Duration::from_secs(3);
         const PAUSE: Duration = Duration::from_secs(60);
         let host = &self.tools.host;
-        let Some(row) = state.hosts.get(&host.id).filter(|_| state.speaks(5)) else { return };
+        let Some(row) = state.hosts.get(&host.id).filter(|_| state.has(Feature::DiskSpace)) else {
+            return;
+        };
         if Instant::now() < self.next_word {
             return;
         }
@@ -141,7 +143,10 @@ impl HostState {
         const PATIENCE: Duration = Duration::from_secs(5);
         const PAUSE: Duration = Duration::from_secs(600);
         let host = &self.tools.host;
-        let Some(row) = state.hosts.get(&host.id).filter(|_| state.speaks(5)) else { return };
+        let Some(row) = state.hosts.get(&host.id).filter(|_| state.has(Feature::Capabilities))
+        else {
+            return;
+        };
         if Instant::now() < self.next_look {
             return;
         }

@@ -3,7 +3,7 @@
 use std::{collections::BTreeMap, time::Duration};
 
 use domain::{
-    State,
+    Feature, State,
     envelope::Command,
     operation::Progress,
     volume::{Copied, Files, VolumeCommand, Whose},
@@ -57,7 +57,7 @@ impl HostState {
             }
         }
         let Some(row) = state.hosts.get(&host.id).filter(|_| !gone.is_empty()) else { return };
-        let command = match state.speaks(6) {
+        let command = match state.has(Feature::FencedRemovals) {
             true => VolumeCommand::FilesRemoved { host: row.id, fence: row.fence, files: gone },
             false => VolumeCommand::Removed(gone.iter().map(|it| (it.of, it.copy)).collect()),
         };

@@ -9,7 +9,7 @@ use std::{
 };
 
 use domain::{
-    State,
+    Feature, State,
     alert::{Alert, AlertCommand, AlertKey, AlertState, Notice, Severity, Told, Voters},
     envelope::Command,
     id::{NodeId, OperationId},
@@ -104,7 +104,7 @@ impl Tellers {
         let view = store.view();
         let state = &view.state;
         let mut voters = voters(store);
-        if !state.speaks(5) {
+        if !state.has(Feature::NeededVoters) {
             voters.needed.clear();
         }
         if state.voters.as_ref() != Some(&voters) {

@@ -1,7 +1,7 @@
 //! Amounts and lengths.
 
 use crate::{
-    State, limit,
+    Feature, State, limit,
     rejected::Violation,
     vm::{DiskBus, Failover, Firmware, Network, VmSpec},
 };
@@ -89,7 +89,7 @@ pub(super) fn check_texts(state: &State, spec: &VmSpec, violations: &mut Vec<Vio
         violations
             .push(Violation::new("spec.network_config", "contains a NUL character; remove it"));
     }
-    if !state.speaks(5) && spec.user_data.as_bytes().contains(&0) {
+    if !state.has(Feature::BinaryUserData) && spec.user_data.as_bytes().contains(&0) {
         violations.push(Violation::new("spec.user_data", "contains a NUL character; remove it"));
     }
 }

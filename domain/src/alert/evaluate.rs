@@ -5,7 +5,7 @@ use std::{collections::BTreeMap, sync::Arc};
 use serde::{Deserialize, Serialize};
 
 use super::{Alert, AlertKey, AlertState, Rule, Silence, Subject, Test, Told, signal};
-use crate::{Draft, Revision, State, limit, name::Name};
+use crate::{Draft, Feature, Revision, State, limit, name::Name};
 
 /// What something that may rise was, oldest first: lease time in milliseconds, and how much.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -81,7 +81,7 @@ fn make_room(draft: &mut Draft, rule: &Rule, holds: &BTreeMap<Subject, Option<i6
     let count = state.alerts_of(&rule.name).count();
     let is_new = |of: &&Subject| !state.alerts.contains_key(&(rule.name.clone(), **of));
     let new = holds.keys().filter(is_new).count();
-    if !state.speaks(5) || count + new <= limit::ALERTS_OF_RULE_MAX {
+    if !state.has(Feature::AlertEviction) || count + new <= limit::ALERTS_OF_RULE_MAX {
         return count;
     }
     let is_over = |alert: &&Alert| {
@@ -190,7 +190,7 @@ pub(super) fn end(draft: &mut Draft, alert: Alert) {
 /// A project is gone. Its alerts end by themselves, and are the cluster's until then: another project that gets the name
 /// has nothing to do with them.
 pub(crate) fn forget_project(draft: &mut Draft, project: &Name) {
-    if !draft.state().speaks(5) {
+    if !draft.state().has(Feature::Tenants) {
         return;
     }
     let is_its = |alert: &&Arc<Alert>| alert.project.as_ref() == Some(project);

@@ -7,7 +7,7 @@ use super::{
     lease, schedule, space, untold,
 };
 use crate::{
-    Draft, canary,
+    Draft, Feature, canary,
     follow::Consequence,
     id::HostId,
     label::LabelKey,
@@ -96,7 +96,7 @@ fn take_up(draft: &mut Draft, grant: Grant) -> Result<(), Rejected> {
     }
     if old.is_none() {
         // A zone has nothing of its own. One that is gone, with its provider, must not come back as a machine.
-        if state.speaks(5) && grant.capacity == Capacity::default() {
+        if state.has(Feature::Renting) && grant.capacity == Capacity::default() {
             return Err(Rejected::not_found(Host::KIND, grant.host));
         }
         draft.room_for("hosts", state.hosts.len(), limit::HOSTS_MAX)?;

@@ -16,7 +16,7 @@ use serde::{Deserialize, Serialize};
 
 use super::Host;
 use crate::{
-    Draft, Fence, State,
+    Draft, Feature, Fence, State,
     envelope::Outcome,
     follow::{Consequence, Look, follow},
     id::{BootId, HostId},
@@ -116,7 +116,8 @@ impl State {
     #[must_use]
     pub fn has_inherited_absence(&self, host: &Host) -> bool {
         let absence = self.leases.get(&host.id).and_then(|lease| lease.absence);
-        self.speaks(6) && absence.is_some_and(|absence| absence.since_ms < host.granted_ms)
+        self.has(Feature::AbsenceEnds)
+            && absence.is_some_and(|absence| absence.since_ms < host.granted_ms)
     }
 
     /// Whether the host's node has missed several renewals in a row. The lease may still be valid.
@@ -191,7 +192,7 @@ fn extend(
         }
     }
     // The answer is part of the history that nodes compare: protocol 4 has none.
-    if !others.is_empty() && draft.state().speaks(5) {
+    if !others.is_empty() && draft.state().has(Feature::RenewalResponses) {
         draft.reply_object(OTHERS, others);
     }
     Ok(())

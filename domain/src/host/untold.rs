@@ -4,7 +4,7 @@
 //! host may have thousands, and a watcher gets what one entry changed in one message.
 
 use crate::{
-    Draft,
+    Draft, Feature,
     id::{HostId, VmId},
     instance::Role,
 };
@@ -15,7 +15,7 @@ const BYTES_MAX: usize = 512 * 1024;
 /// The VMs of a host are to be told.
 pub(super) fn note(draft: &mut Draft, host: HostId) {
     let state = draft.state();
-    if !state.speaks(5) {
+    if !state.has(Feature::ReachabilityEvents) {
         return;
     }
     let instances = state.instances_on(host).filter(|instance| instance.role == Role::Active);

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{Capability, Host, Kind, Schedule, Status};
 use crate::{
-    Draft, Revision, State,
+    Draft, Feature, Revision, State,
     id::{HostId, ProviderId, VmId},
     instance::Instance,
     label::{LabelKey, Labels},
@@ -171,7 +171,11 @@ pub(crate) fn close(draft: &mut Draft, id: HostId, refusal: Refusal) {
     };
     let before = zone.closed.get(&machine).map_or(0, |closed| closed.times);
     let until_ms = now_ms + (least_ms << before.min(8)).min(most_ms);
-    let why = if draft.state().speaks(6) { limit::clip(&refusal.why) } else { String::new() };
+    let why = if draft.state().has(Feature::Shortages) {
+        limit::clip(&refusal.why)
+    } else {
+        String::new()
+    };
     // Of those that are open again only what was refused lately matters.
     zone.closed.retain(|_, closed| closed.until_ms + limit::CLOSED_MS_MAX > now_ms);
     zone.closed.insert(machine, Closed { until_ms, times: before + 1, why });
@@ -180,7 +184,7 @@ pub(crate) fn close(draft: &mut Draft, id: HostId, refusal: Refusal) {
 
 /// Opens all machine types in a provider's zones.
 pub(crate) fn reopen(draft: &mut Draft, provider: ProviderId) {
-    if !draft.state().speaks(6) {
+    if !draft.state().has(Feature::ReopenZones) {
         return;
     }
     let zones: Vec<_> = draft.state().zones_of(provider).map(|host| Host::clone(host)).collect();

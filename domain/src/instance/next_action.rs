@@ -2,7 +2,7 @@
 
 use super::{Instance, Phase, Role};
 use crate::{
-    State,
+    Feature, State,
     id::VmId,
     limit,
     operation::{Status, Step},
@@ -101,8 +101,9 @@ impl State {
             return Action::Kill;
         }
         let next = self.next_for_active(instance, vm);
-        let releases =
-            instance.phase == Phase::Failed && self.speaks(6) && self.is_detaching(vm.id);
+        let releases = instance.phase == Phase::Failed
+            && self.has(Feature::DetachFromFailed)
+            && self.is_detaching(vm.id);
         let changes = next == Action::Rest && lags && (instance.phase.has_disks() || releases);
         if changes { Action::Reconfigure } else { next }
     }
@@ -129,8 +130,10 @@ impl State {
                 // A spot machine that stops is lost with its disks.
                 let is_spot = instance.rental.as_ref().is_some_and(|rental| rental.spot.is_some());
                 // Other machines may lose their address when they stop, or find no capacity to start again.
-                let in_place =
-                    vm.reset || is_spot || instance.reboots_at_provider() || !self.speaks(5);
+                let in_place = vm.reset
+                    || is_spot
+                    || instance.reboots_at_provider()
+                    || !self.has(Feature::Reboots);
                 if in_place { Action::Reboot } else { self.shut_down(vm) }
             }
             (Phase::Running, Desired::Running) | (Phase::Paused, Desired::Paused) => Action::Rest,
@@ -191,7 +194,8 @@ impl State {
 
     /// Whether nobody knows what has become of the VM's active instance. Protocol 4 does not ask.
     fn is_lost(&self, vm: VmId) -> bool {
-        self.speaks(5) && self.instance_of(vm).is_some_and(|active| !self.is_known(active))
+        self.has(Feature::KeptSources)
+            && self.instance_of(vm).is_some_and(|active| !self.is_known(active))
     }
 
     fn has_arrived(&self, vm: VmId) -> bool {

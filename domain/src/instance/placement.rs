@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{Instance, Phase, Role, next_rental};
 use crate::{
-    Draft, State,
+    Draft, Feature, State,
     follow::Consequence,
     host::{Capability, Host, Reserve, Share, missing_migration},
     id::{HostId, InstanceId, VmId},
@@ -191,7 +191,7 @@ pub(super) fn reserve(draft: &mut Draft, row: Place) {
         && source.host != host.id
         && may_be_on(state, vm, host)
         && missing_cpu(&source.spec, Some(from), host).is_none()
-        && (!state.speaks(5) || missing_migration(from, host).is_none())
+        && (!state.has(Feature::Capabilities) || missing_migration(from, host).is_none())
         && migration.to.is_none_or(|to| to == host.id)
         && source.booked.fits(host.allocatable(), state.used_on(host.id));
     let turn = waits.status == Status::Queued && state.has_slot(source.host, host.id);

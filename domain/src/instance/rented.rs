@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::{Ended, Failure, Instance, Observed, Phase, Report, Seen};
 use crate::{
-    Draft, State,
+    Draft, Feature, State,
     follow::Consequence,
     host::Refusal,
     limit,
@@ -78,7 +78,7 @@ pub(super) fn note(draft: &mut Draft, old: &Instance, vm: &Vm, report: &Report) 
 /// Stops counting a machine that is missing. The next start chooses a new machine, if that is still allowed.
 pub(super) fn lose_machine(state: &State, instance: &mut Instance) {
     let rental = instance.rental.take();
-    if state.speaks(6) {
+    if state.has(Feature::MachineRecords) {
         instance.lost_rental = rental.or(instance.lost_rental.take());
         instance.machine = None;
     }
@@ -86,7 +86,7 @@ pub(super) fn lose_machine(state: &State, instance: &mut Instance) {
 
 /// Records the machine that a report names. If the machine was reported missing before, its price counts again.
 pub(super) fn record_machine(state: &State, instance: &mut Instance, vm: &Vm, report: &Report) {
-    if !state.speaks(6) || report.observed == Observed::Absent {
+    if !state.has(Feature::MachineRecords) || report.observed == Observed::Absent {
         return;
     }
     let seen = report.machine.as_ref();

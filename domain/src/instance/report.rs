@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{Instance, Landing, Phase, Seen, pair, rented};
 use crate::{
-    Draft, Fence, State,
+    Draft, Feature, Fence, State,
     follow::Consequence,
     host::Shortage,
     id::{InstanceId, NodeId, OperationId},
@@ -169,7 +169,7 @@ pub(super) fn drives(draft: &Draft, node: NodeId, instance: &Instance) -> bool {
 
 /// Whether a report shows that a failed instance has no guest while a volume is being detached from it.
 fn is_detach_of_failed(state: &State, instance: &Instance, report: &Report) -> bool {
-    state.speaks(6)
+    state.has(Feature::DetachFromFailed)
         && instance.phase == Phase::Failed
         && instance.phase.next(report.observed) == Phase::Failed
         && report.failure.is_some()

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{Ended, Instance, Observed, Phase};
 use crate::{
-    Draft, Fence, State,
+    Draft, Feature, Fence, State,
     follow::Consequence,
     host::Capacity,
     id::{HostId, InstanceId, NodeId, VmId},
@@ -72,7 +72,10 @@ impl State {
         let is_wanted = self.vms.get(&instance.vm).is_some_and(|vm| !vm.deleting);
         let is_rented = self.hosts.get(&instance.host).is_some_and(|host| host.zone().is_some());
         let is_migrating = self.spare_of(instance.vm).is_some();
-        if !(self.speaks(6) && instance.inherited && is_wanted) || is_rented || is_migrating {
+        if !(self.has(Feature::Strays) && instance.inherited && is_wanted)
+            || is_rented
+            || is_migrating
+        {
             return false;
         }
         let is_known = self.is_known(instance);

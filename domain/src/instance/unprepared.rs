@@ -5,13 +5,15 @@
 //! may still create the disks; it sets them aside when it returns.
 
 use super::{Instance, Phase, Role};
-use crate::{Draft, State, id::HostId, operation::Kind};
+use crate::{Draft, Feature, State, id::HostId, operation::Kind};
 
 /// Deletes the instances on a lost machine that have never run and can be created elsewhere.
 pub(crate) fn withdraw_unprepared(draft: &mut Draft, host: HostId) {
     let state = draft.state();
     // In a zone, the first call to the provider starts the machine.
-    if !state.speaks(6) || state.hosts.get(&host).is_none_or(|host| host.machine().is_none()) {
+    if !state.has(Feature::WithdrawUnprepared)
+        || state.hosts.get(&host).is_none_or(|host| host.machine().is_none())
+    {
         return;
     }
     let instances = state.instances_on(host);

@@ -3,7 +3,7 @@
 
 use super::{change, settle};
 use crate::{
-    Draft,
+    Draft, Feature,
     follow::Look,
     host::Evidence,
     id::{HostId, VmId},
@@ -149,7 +149,7 @@ pub(crate) fn miss_deadline(draft: &mut Draft, row: Operation) {
     draft.put(Operation { deadline_ms, ..row });
     if let Some(vm) = vm {
         let begun = unwind(draft, vm, &why);
-        if !begun && !draft.state().speaks(5) {
+        if !begun && !draft.state().has(Feature::EagerRechecks) {
             draft.overlook(Look::Vm(vm));
         }
     }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use super::{Condition, Health, Join, Node, NodeCommand};
 use crate::{
-    Draft, Revision,
+    Draft, Feature, Revision,
     follow::Consequence,
     id::NodeId,
     limit,
@@ -93,7 +93,7 @@ fn report(draft: &mut Draft, health: Health) -> Result<(), Rejected> {
             slowest_sync_ms: own.slowest_sync_ms,
             certificate_until_wall_ms: own.certificate_until_wall_ms,
             at_ms: draft.state().now_ms,
-            wall_ms: if draft.state().speaks(5) { own.wall_ms } else { 0 },
+            wall_ms: if draft.state().has(Feature::NodeWallTime) { own.wall_ms } else { 0 },
         };
         draft.note_condition(id, Some(condition));
     }
@@ -126,7 +126,9 @@ fn skew(wall_ms: u64, leader_wall_ms: u64) -> i64 {
 fn remove(draft: &mut Draft, id: NodeId) -> Result<(), Rejected> {
     let state = draft.state();
     let node = state.nodes.get(&id).ok_or_else(|| Rejected::not_found(Node::KIND, id))?;
-    if state.speaks(5) && state.voters.as_ref().is_some_and(|voters| voters.needed.contains(&id)) {
+    if state.has(Feature::NeededVoters)
+        && state.voters.as_ref().is_some_and(|voters| voters.needed.contains(&id))
+    {
         let message = format!(
             "other voters are unreachable, and without node {} the cluster would lose its quorum; bring them back or \
              remove them first",

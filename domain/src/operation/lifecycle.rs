@@ -7,7 +7,7 @@ use newtype_uuid::GenericUuid;
 
 use super::{Kind, Operation, Status, kind, parent, step};
 use crate::{
-    Draft, State, alert,
+    Draft, Feature, State, alert,
     follow::Consequence,
     id::{OperationId, VmId},
     instance::{Ended, Phase as InstancePhase},
@@ -44,7 +44,7 @@ pub(crate) fn settle(draft: &mut Draft, id: VmId) {
         return;
     };
     // A failed instance can still release volumes.
-    let detaches = operation.kind == Kind::Detach && state.speaks(6);
+    let detaches = operation.kind == Kind::Detach && state.has(Feature::DetachFromFailed);
     if operation.status == Status::Unwinding {
         if kind::is_as_desired(vm.desired, instance.phase) {
             end(draft, operation.id, Status::RolledBack, "cancelled".to_owned());
@@ -192,7 +192,7 @@ pub(crate) fn expire(draft: &mut Draft) {
         };
         let why = why.unwrap_or_else(|| match operation.host() {
             Some(host) if operation.kind == Kind::Drain => {
-                let what = if state.speaks(5) { "instances" } else { "bodies" };
+                let what = if state.has(Feature::DrainMessage) { "instances" } else { "bodies" };
                 format!("{what} left on the host: {}", state.instances_on(host).count())
             }
             Some(_) | None => "its host did not get it done".to_owned(),

@@ -8,7 +8,7 @@ use super::{
     queue, step, stuck,
 };
 use crate::{
-    Draft, Revision,
+    Draft, Feature, Revision,
     id::{OperationId, VmId},
     limit, migration, project,
     rejected::Rejected,
@@ -146,7 +146,9 @@ fn trim(draft: &mut Draft) {
             return;
         }
         let Some((_, oldest)) = ended.get_min().copied() else { return };
-        match stuck::resumable(draft, oldest).filter(|_| draft.state().speaks(5)) {
+        match stuck::resumable(draft, oldest)
+            .filter(|_| draft.state().has(Feature::StuckOperationsStay))
+        {
             Some(stuck) => draft.put(stuck),
             None => draft.delete::<Operation>(oldest),
         }

@@ -21,7 +21,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{Class, Kind, Operation, Status, lifecycle, step};
 use crate::{
-    Draft, Revision, State,
+    Draft, Feature, Revision, State,
     id::{OperationId, VmId},
     instance::Instance,
     limit,
@@ -100,7 +100,7 @@ impl Operation {
 impl State {
     /// The operations of a class that wait for a worker, in the order of their turns.
     pub fn waiting(&self, class: Class) -> impl Iterator<Item = &Arc<Operation>> {
-        let turns = self.queues.get(&class).map(|queue| queue.turns(self.speaks(5)));
+        let turns = self.queues.get(&class).map(|queue| queue.turns(self.has(Feature::FairQueues)));
         let turns = turns.into_iter().flatten();
         turns.filter_map(|(_, _, id)| self.operations.get(id))
     }
@@ -168,7 +168,7 @@ pub(super) fn room(
     let own = line.map_or(0, |line| line.turns.len() as u64).saturating_sub(leaves);
     let share = (max * limit::PROJECT_SHARE_PERCENT as u64).div_ceil(100);
     let is_drain = class == Class::Migrations && matches!(draft.principal(), Principal::Node(_));
-    if state.speaks(6) && (own < share || is_drain) {
+    if state.has(Feature::ProjectShares) && (own < share || is_drain) {
         return Ok(());
     }
     let class = class.as_str();

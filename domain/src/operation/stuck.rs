@@ -7,7 +7,7 @@ use uuid::Uuid;
 
 use super::{Kind, Migration, Operation, Status, migration, queue, step};
 use crate::{
-    Draft,
+    Draft, Feature,
     follow::Consequence,
     id::{HostId, OperationId},
     project,
@@ -135,7 +135,7 @@ pub(super) fn resumable(draft: &Draft, id: OperationId) -> Option<Operation> {
         others.all(|other| other.accepted <= operation.accepted)
     };
     let operation = stuck(draft, id).ok().filter(|operation| !operation.is_parent());
-    operation.filter(|operation| !state.speaks(6) || is_newest(operation))
+    operation.filter(|operation| !state.has(Feature::OneStuckOperation) || is_newest(operation))
 }
 
 /// The operation, if it is stuck and nothing else was asked of its VM since.

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::{NewZone, Prices, Provider, ProviderCommand, currency};
 use crate::{
-    Draft, Revision, State,
+    Draft, Feature, Revision, State,
     follow::Consequence,
     id::{ImageId, ProviderId},
     image::Image,
@@ -241,7 +241,7 @@ fn delete(draft: &mut Draft, id: ProviderId, abandon: bool) -> Result<(), Reject
         let message = format!("{rented} VMs run at provider {}; delete them first", provider.name);
         return Err(Rejected::new(Reason::ProviderInUse, message));
     }
-    if state.speaks(6) && !abandon {
+    if state.has(Feature::CheckedProviderDeletion) && !abandon {
         state.expect_released(provider)?;
     }
     let name = provider.name.clone();

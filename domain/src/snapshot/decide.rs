@@ -6,7 +6,7 @@ use newtype_uuid::GenericUuid;
 
 use super::{Snapshot, SnapshotCommand};
 use crate::{
-    Draft, Revision, State,
+    Draft, Feature, Revision, State,
     follow::Consequence,
     host::Capability,
     id::{OperationId, VmId},
@@ -113,7 +113,8 @@ impl Snapshot {
     fn of(draft: &Draft, vm: &Vm, name: Name, layer: Layer) -> Snapshot {
         let state = draft.state();
         let stays = |row: &&Arc<Volume>| row.attached.is_some_and(|it| it.leaves.is_none());
-        let volumes = state.volumes_of(vm.id).filter(stays).filter(|_| state.speaks(6));
+        let volumes =
+            state.volumes_of(vm.id).filter(stays).filter(|_| state.has(Feature::SnapshotVolumes));
         Snapshot {
             volumes: volumes.map(|row| (row.id, row.name.clone())).collect(),
             vm: vm.id,
@@ -154,7 +155,7 @@ fn reworkable(draft: &Draft, id: VmId) -> Result<Vm, Rejected> {
 
 fn room(draft: &Draft, vm: &Vm) -> Result<(), Rejected> {
     let state = draft.state();
-    let project = state.speaks(6).then_some(&vm.project);
+    let project = state.has(Feature::ProjectShares).then_some(&vm.project);
     project::room_for::<Snapshot>(draft, project, "snapshots", limit::SNAPSHOTS_MAX)?;
     if state.snapshots_of(vm.id).count() < limit::SNAPSHOTS_OF_VM_MAX {
         return Ok(());

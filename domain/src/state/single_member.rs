@@ -3,7 +3,7 @@
 
 use super::State;
 use crate::{
-    Draft,
+    Draft, Feature,
     credential::Credential,
     follow::follow,
     host::{self, Capability, Fencing},
@@ -85,7 +85,7 @@ fn count_higher(draft: &mut Draft, instance: &Instance) -> u32 {
     let state = draft.state();
     let host = state.hosts.get(&instance.host);
     let can_change = instance.role == Role::Active
-        && state.speaks(5)
+        && state.has(Feature::DiskChanges)
         && host.is_some_and(|host| host.can(Capability::Disks));
     let Some(vm) = state.vms.get(&instance.vm).filter(|_| can_change) else {
         return instance.changes;

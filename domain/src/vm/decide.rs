@@ -9,7 +9,7 @@ use super::{
     relocate, update::update,
 };
 use crate::{
-    Draft, Revision, State, admission,
+    Draft, Feature, Revision, State, admission,
     follow::Consequence,
     host::Capability,
     id::{OperationId, VmId},
@@ -99,7 +99,12 @@ fn make(
         let message = format!("VM {name} exists already in project {project}; choose another name");
         return Err(Rejected::new(Reason::NameTaken, message));
     }
-    project::room_for::<Vm>(draft, state.speaks(6).then_some(&project), "VMs", limit::VMS_MAX)?;
+    project::room_for::<Vm>(
+        draft,
+        state.has(Feature::ProjectShares).then_some(&project),
+        "VMs",
+        limit::VMS_MAX,
+    )?;
     if !start && spec.rent.as_ref().is_some_and(|rent| rent.spot) {
         let message = "is there, and a spot machine cannot be stopped; have the VM start at once";
         return Rejected::unless_empty(vec![Violation::new("spec.rent.spot", message)]);
@@ -108,7 +113,7 @@ fn make(
     let known = || Arc::new(VmSpec::new(spec.image.clone(), 0, 0));
     let source = source.map(|source| Vm { spec: known(), ..source.clone() });
     let image = admission::admit(state, &project, offers, &spec, source.as_ref())?;
-    let seeded = state.speaks(5);
+    let seeded = state.has(Feature::StoredMacs);
     let macs = if seeded { mac::give_out(state, id, None, &spec.nics) } else { Vec::new() };
     let brings = state.images.get(&image).filter(|_| spec.has_disk_of_image());
     let image_disk_mib = brings.map_or(0, |image| image.disk_mib);
@@ -243,7 +248,7 @@ fn reboot(
         // One that the guest has not answered is this one.
         vm.reboots = vm.reboots.min(had);
     }
-    if draft.state().speaks(5) {
+    if draft.state().has(Feature::Reboots) {
         // After a recovery the guest may have had more than were asked for.
         vm.reboots = vm.reboots.max(had);
     }

@@ -6,7 +6,7 @@ use super::{
     disks::stays_with_disks,
 };
 use crate::{
-    Draft, State,
+    Draft, Feature, State,
     follow::Consequence,
     host::{Capability, Schedule, missing_migration},
     id::{HostId, OperationId, VmId},
@@ -34,7 +34,7 @@ pub(super) fn migrate(
         return Err(Rejected::new(Reason::HostUnfit, message));
     }
     if let (Some(from), Some(to)) = (state.host_of(&vm), to.and_then(|to| state.hosts.get(&to)))
-        && state.speaks(5)
+        && state.has(Feature::Capabilities)
         && let Some(why) = missing_migration(from, to)
     {
         let message = format!("host {} cannot run VM {}: {why}", to.name, vm.name);

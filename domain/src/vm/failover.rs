@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use super::{Desired, Failover, Vm};
 use crate::{
-    Draft, State,
+    Draft, Feature, State,
     follow::Look,
     host::{Evidence, Fencing, Host},
     id::{OperationId, VmId},
@@ -76,7 +76,7 @@ pub(crate) fn relocate(draft: &mut Draft, id: VmId, operation: OperationId) {
         draft.delete::<Instance>(spare);
     }
     // They may be the only ones with what its guest wrote.
-    let keeps = vm.spec.pool.is_none() && draft.state().speaks(5);
+    let keeps = vm.spec.pool.is_none() && draft.state().has(Feature::OrphanedDisks);
     if keeps
         && let Some(moving) =
             vm.copies.moving.as_ref().filter(|it| vm.operation == Some(it.operation))
@@ -95,7 +95,7 @@ pub(crate) fn relocate(draft: &mut Draft, id: VmId, operation: OperationId) {
     let restarts = vm.restarts.forgiven();
     // What is made anew is the first of its kind again.
     let copies = match keeps {
-        true if draft.state().speaks(6) => vm.copies.recreated(),
+        true if draft.state().has(Feature::PoolCopiesSurviveFailover) => vm.copies.recreated(),
         true => Copies::default(),
         false => vm.copies.clone(),
     };

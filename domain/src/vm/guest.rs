@@ -1,7 +1,7 @@
 //! What follows for a VM when its guest starts, ends or is halted: whether it is started again, and when.
 
 use super::{Desired, Restarts, RunPolicy, Vm, outage};
-use crate::{Draft, id::VmId, instance::Ended, limit, operation};
+use crate::{Draft, Feature, id::VmId, instance::Ended, limit, operation};
 
 /// What follows for the VM when its guest started or ended.
 pub(crate) fn instance_ended(draft: &mut Draft, id: VmId, started: bool, ended: Option<Ended>) {
@@ -24,7 +24,8 @@ pub(crate) fn instance_ended(draft: &mut Draft, id: VmId, started: bool, ended: 
     };
     // It was asked to go down for a reboot, or ended for a way back to a snapshot.
     let reboots = || {
-        let instance = draft.state().instance_of(id).filter(|_| draft.state().speaks(5));
+        let instance =
+            draft.state().instance_of(id).filter(|_| draft.state().has(Feature::Reboots));
         instance.is_some_and(|instance| instance.reboots < vm.reboots)
     };
     if ended.is_some() && wanted && (vm.rollback.is_some() || reboots()) {
@@ -68,7 +69,10 @@ pub(crate) fn instance_ended(draft: &mut Draft, id: VmId, started: bool, ended: 
 /// resumed after a pause that grows, as after a crash.
 pub(crate) fn halted(draft: &mut Draft, id: VmId) {
     let state = draft.state();
-    let Some(vm) = state.vms.get(&id).filter(|vm| state.speaks(5) && !vm.deleting) else { return };
+    let Some(vm) = state.vms.get(&id).filter(|vm| state.has(Feature::ResumeHalted) && !vm.deleting)
+    else {
+        return;
+    };
     let waits = vm.restarts.not_before_ms > state.now_ms;
     if waits || !matches!(vm.desired, Desired::Running | Desired::Stopped) {
         return;

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::{Desired, Vm, decide::may_delete};
 use crate::{
-    Draft, State, limit,
+    Draft, Feature, State, limit,
     operation::{Kind, Operation, Status},
     rejected::Rejected,
     setting::Key,
@@ -14,7 +14,7 @@ use crate::{
 pub(crate) fn may_take_back(state: &State, operation: &Operation) -> Result<(), Rejected> {
     let deletes = |vm: &&Arc<Vm>| operation.kind == Kind::Create && !vm.is_taken_over();
     match operation.vm().and_then(|vm| state.vms.get(&vm)).filter(deletes) {
-        Some(vm) if state.speaks(6) => may_delete(state, vm),
+        Some(vm) if state.has(Feature::CheckedCancel) => may_delete(state, vm),
         Some(_) | None => Ok(()),
     }
 }

@@ -8,7 +8,7 @@ use super::{
     mac, missing_cpu, mutability,
 };
 use crate::{
-    Draft, Revision, State, admission,
+    Draft, Feature, Revision, State, admission,
     follow::{Consequence, Look},
     host::Capability,
     id::VmId,
@@ -51,7 +51,7 @@ pub(super) fn update(
         }
         vm.generation += 1;
     }
-    if draft.state().speaks(5) && spec.nics != vm.spec.nics {
+    if draft.state().has(Feature::StoredMacs) && spec.nics != vm.spec.nics {
         vm.macs = mac::give_out(draft.state(), id, Some(&vm), &spec.nics);
     }
     if spec.root_disk_mib > 0 {
@@ -68,7 +68,7 @@ pub(super) fn update(
         draft.then(Consequence::Reconfigure(id, None));
     }
     draft.put(vm);
-    if !draft.state().speaks(5) {
+    if !draft.state().has(Feature::EagerRechecks) {
         // In protocol 4 no operation ends by that.
         draft.overlook(Look::Vm(id));
     }
@@ -80,7 +80,7 @@ fn can_reconfigure(state: &State, vm: &Vm, spec: &VmSpec) -> bool {
     let disks = |spec: &VmSpec| (spec.root_disk_mib, spec.disks.clone());
     let is_free = vm.operation.is_none() || disks(spec) != disks(&vm.spec);
     let can = || state.host_of(vm).is_some_and(|host| host.can(Capability::Disks));
-    is_free && state.speaks(5) && can()
+    is_free && state.has(Feature::DiskChanges) && can()
 }
 
 /// Refuses a failover that would leave disks behind which people count on.
@@ -144,12 +144,12 @@ pub(super) fn fits(state: &State, vm: &Vm) -> Result<(), Rejected> {
     let booked = vm.needs().at_least(instance.booked);
     let used = state.used_on(host.id);
     let mut whole = host.allocatable();
-    if state.speaks(5) {
+    if state.has(Feature::ResizeOnFullHost) {
         // Whatever the host is short of already, this may ask for less of it, or as much.
         whole = whole.at_least(used);
     }
-    let lacks_space =
-        state.speaks(6) && host.lacks_free_space(booked.minus(instance.booked).disk_mib);
+    let lacks_space = state.has(Feature::FreeSpaceChecks)
+        && host.lacks_free_space(booked.minus(instance.booked).disk_mib);
     match booked.shortage(whole, used.minus(instance.booked)).or(lacks_space.then_some("disk")) {
         Some(short) => {
             let message =

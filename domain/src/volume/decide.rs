@@ -7,7 +7,7 @@ use super::{
     removal::{copy_removed, files_removed, remove},
 };
 use crate::{
-    Draft, Revision, State,
+    Draft, Feature, Revision, State,
     follow::Consequence,
     host::{Capability, Host},
     id::{OperationId, VmId, VolumeId},
@@ -201,7 +201,7 @@ fn attach(
         Rejected::new(Reason::VmState, message)
     })?;
     host.expect(Capability::Disks)?;
-    let current = old.attached.filter(|_| state.speaks(6));
+    let current = old.attached.filter(|_| state.has(Feature::Reattach));
     if current.is_none() && state.volumes_of(vm.id).count() >= limit::VOLUMES_OF_VM_MAX {
         let message = format!(
             "VM {} has {} volumes, which is the limit; detach one first",
@@ -261,7 +261,8 @@ pub(super) fn fits(state: &State, host: &Host, old: &Volume, new: &Volume) -> Re
     if more.disk_mib == 0 {
         return Ok(());
     }
-    let lacks_space = (state.speaks(6) && host.lacks_free_space(more.disk_mib)).then_some("disk");
+    let lacks_space = (state.has(Feature::FreeSpaceChecks) && host.lacks_free_space(more.disk_mib))
+        .then_some("disk");
     match more.shortage(host.allocatable(), state.used_on(host.id)).or(lacks_space) {
         Some(short) => {
             let message =
@@ -327,7 +328,7 @@ pub(crate) fn settle(draft: &mut Draft, vm: VmId, made: u32, left: u32) {
         let has_left = attached.leaves.is_some_and(|change| change <= left);
         let made = row.made || attached.change <= made;
         if has_left || made != row.made {
-            let previous = (has_left && draft.state().speaks(6)).then_some(attached);
+            let previous = (has_left && draft.state().has(Feature::Reattach)).then_some(attached);
             let attached = (!has_left).then_some(attached);
             draft.put(Volume { made, attached, previous, ..Volume::clone(&row) });
         }
@@ -340,7 +341,7 @@ pub(crate) fn vm_gone(draft: &mut Draft, vm: VmId) {
     for row in volumes {
         // A user who detaches a volume wants to keep it.
         let is_leaving = row.attached.is_some_and(|attached| attached.leaves.is_some());
-        if row.goes_with_vm && !(is_leaving && draft.state().speaks(6)) {
+        if row.goes_with_vm && !(is_leaving && draft.state().has(Feature::KeptDetachingVolumes)) {
             remove(draft, &row);
         } else {
             draft.put(Volume { attached: None, ..Volume::clone(&row) });

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use super::{Files, Home, Place, Volume, Whose};
 use crate::{
-    Draft, Fence,
+    Draft, Feature, Fence,
     follow::Consequence,
     host,
     id::{HostId, VolumeId},
@@ -78,7 +78,7 @@ pub(crate) fn host_gone(draft: &mut Draft, host: HostId) {
 
 /// Takes the volumes that still wait for removal out of a deleted project.
 pub(crate) fn forget_project(draft: &mut Draft, project: &Name) {
-    if !draft.state().speaks(6) {
+    if !draft.state().has(Feature::OrphanedVolumes) {
         return;
     }
     for of in draft.state().file_work.removals().collect::<Vec<_>>() {

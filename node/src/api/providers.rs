@@ -9,7 +9,7 @@ use std::collections::BTreeSet;
 
 use cloud::Kind;
 use domain::{
-    State,
+    Feature, State,
     envelope::Command,
     id::ProviderId,
     provider::{Provider, ProviderCommand},
@@ -296,10 +296,10 @@ impl Providers for Api {
         let deleted = self.change(mutation, &message, |seen, _| {
             let (state, row) = (seen.whole()?, known(seen, &message.provider)?);
             // Before protocol 6 the state machine does not check this, and always abandons.
-            if !state.speaks(6) && !abandon {
+            if !state.has(Feature::CheckedProviderDeletion) && !abandon {
                 state.expect_released(row)?;
             }
-            let abandon = abandon && state.speaks(6);
+            let abandon = abandon && state.has(Feature::CheckedProviderDeletion);
             Ok(Command::Provider(ProviderCommand::Delete { provider: row.id, abandon }))
         });
         Ok(answer(deleted.await?))

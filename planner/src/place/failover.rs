@@ -7,7 +7,7 @@ use std::{
 };
 
 use domain::{
-    Revision, State,
+    Feature, Revision, State,
     id::VmId,
     name::Name,
     setting::Key,
@@ -82,7 +82,7 @@ fn lines<'a>(
     state: &'a State,
     mut waiting: Vec<&'a Arc<Vm>>,
 ) -> BTreeMap<Option<&'a Name>, Line<'a>> {
-    let takes_turns = state.speaks(5);
+    let takes_turns = state.has(Feature::FairQueues);
     let mut lines: BTreeMap<_, Line> = BTreeMap::new();
     let mut pending: BTreeSet<VmId> = waiting.iter().map(|vm| vm.id).collect();
     for failover in failovers(state) {

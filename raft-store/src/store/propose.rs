@@ -5,7 +5,7 @@ use std::time::Duration;
 use backon::{BackoffBuilder, ExponentialBuilder};
 use bytes::Bytes;
 use domain::{
-    codec,
+    Feature, codec,
     envelope::{Command, Envelope, Outcome, Request},
     id::NodeId,
     limit,
@@ -86,8 +86,8 @@ impl Core {
                 Some(leader) => (Some(leader), None),
                 None => {
                     let leads = self.ballot_of_leader();
-                    let speaks = self.views.borrow().state.speaks(5);
-                    (leads.map(|leads| leads.node), leads.filter(|_| speaks))
+                    let is_pinned = self.views.borrow().state.has(Feature::PinnedProposals);
+                    (leads.map(|leads| leads.node), leads.filter(|_| is_pinned))
                 }
             };
             propose.only_by = only_by;

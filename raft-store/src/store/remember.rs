@@ -8,7 +8,7 @@ use std::{
     time::Duration,
 };
 
-use domain::id::NodeId;
+use domain::{Feature, id::NodeId};
 use futures_util::future;
 use tokio::sync::watch;
 
@@ -63,7 +63,7 @@ impl Core {
     ) {
         let mut views = self.views.clone();
         tokio::select! {
-            raised = views.wait_for(|view| view.state.speaks(5)) => if raised.is_err() { return },
+            raised = views.wait_for(|view| view.state.has(Feature::SealedLog)) => if raised.is_err() { return },
             _ = stopped.wait_for(|stopped| *stopped) => return,
         }
         let Some(directory) = directory.upgrade() else { return };
@@ -86,7 +86,7 @@ impl Core {
     async fn take_turn(&self, directory: &Weak<Directory>) {
         let witness = &self.pool.witness;
         let (leads, asks) = (self.leading_term(), witness.is_unproven());
-        let knows = leads.is_some() && self.views.borrow().state.speaks(5);
+        let knows = leads.is_some() && self.views.borrow().state.has(Feature::Witnesses);
         if !knows && !asks {
             return;
         }
@@ -135,7 +135,7 @@ impl Core {
         let witness = &self.pool.witness;
         witness.learn(told);
         let memory = witness.memory_of(&self.electorates().into_iter().flatten().collect());
-        if self.views.borrow().state.speaks(5) {
+        if self.views.borrow().state.has(Feature::Witnesses) {
             self.log.write_lazily(Record::Remembered(memory));
         }
     }

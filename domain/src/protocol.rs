@@ -1,0 +1,177 @@
+//! Protocol versions, and the changes that each one brought.
+//!
+//! Nodes of two releases apply the same log during an upgrade, so new behaviour waits until its protocol is in force:
+//! see [`State::has`]. New resources are not listed here; `resource.rs` has their protocol.
+//!
+//! Only protocol 4 needs the following:
+//!
+//! - the branches for a state that lacks a feature of protocol 5
+//! - `host/encoded.rs`, the flat form of a host, which later protocols have inherited
+//! - `image/size.rs`, for images without a size
+//! - the MAC addresses that `vm/mac.rs` derives for VMs without stored ones
+//! - `was_left_behind` in `instance/next_action.rs`
+//! - unsealed frames in `raft-store/src/wal/frame.rs`
+//!
+//! Code that opens data of protocol 4 is never deleted: logs, snapshots and backups of every release must open.
+
+use crate::State;
+
+/// The newest protocol version that this program understands. Nothing newer than [`State::protocol_version`] is proposed.
+pub const PROTOCOL_VERSION: u32 = 6;
+
+/// The oldest protocol version that was released.
+pub const PROTOCOL_OLDEST: u32 = 4;
+
+macro_rules! features {
+    ($($protocol:literal => { $($(#[$doc:meta])* $feature:ident,)+ })+) => {
+        /// A change of behaviour, or a command or field, that an older protocol lacks.
+        #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+        pub enum Feature { $($($(#[$doc])* $feature,)+)+ }
+
+        impl Feature {
+            /// The first protocol that has the feature.
+            #[must_use]
+            pub const fn protocol(self) -> u32 {
+                match self { $($(Feature::$feature)|+ => $protocol,)+ }
+            }
+        }
+    };
+}
+
+features! {
+    5 => {
+        /// A node announces that it will be away, and its leases last longer.
+        Absences,
+        /// A foreign VM can be adopted.
+        Adoption,
+        /// A rule that has reached its limit drops resolved alerts for new ones.
+        AlertEviction,
+        /// One command acts on many VMs.
+        Batches,
+        /// User data may hold any bytes.
+        BinaryUserData,
+        /// Hosts report their CPUs and what their drivers lack, and migrations respect that.
+        Capabilities,
+        /// The disks and NICs of a placed VM can be changed, cloned and moved.
+        DiskChanges,
+        /// Hosts report how full their disks and pools are.
+        DiskSpace,
+        /// A drain that misses its deadline says "instances" instead of "bodies".
+        DrainMessage,
+        /// A VM is rechecked until nothing follows. Before, a migration took one step for each report.
+        EagerRechecks,
+        /// Events record the projects of deleted rows.
+        EventProjects,
+        /// Projects take turns in queues and failovers.
+        FairQueues,
+        /// The history's hash covers a compact form of each event instead of its stored bytes.
+        Fingerprints,
+        /// The full disk of a node that has stopped reporting no longer blocks growth.
+        FullDiskExpiry,
+        /// Hosts report the addresses of their guests.
+        GuestAddresses,
+        /// A spec can choose CPU, firmware, TPM, disk bus and network configuration.
+        GuestHardware,
+        /// Images record the size of their disk.
+        ImageSizes,
+        /// The source of a migration keeps its disks while the target is unreachable.
+        KeptSources,
+        /// Label keys may be more than names.
+        LabelKeys,
+        /// Alert rules can watch providers, zones, pools, host disks and emergency access.
+        MoreSignals,
+        /// A node that the quorum needs cannot be removed.
+        NeededVoters,
+        /// A node's condition records its wall time.
+        NodeWallTime,
+        /// A failover keeps the disks on the old host.
+        OrphanedDisks,
+        /// A proposal names the only leader that may append it.
+        PinnedProposals,
+        /// VMs get an event when their host becomes unreachable or reachable.
+        ReachabilityEvents,
+        /// A reboot shuts the guest down and starts it again, unless it is forced.
+        Reboots,
+        /// Nodes report the hosts that they refuse to drive.
+        RefusedHosts,
+        /// The response to a renewal lists the leases that were not renewed.
+        RenewalResponses,
+        /// VMs can run on machines that are rented in the zones of providers.
+        Renting,
+        /// A VM on an overbooked host may keep or reduce its size.
+        ResizeOnFullHost,
+        /// A guest that its hypervisor has halted is resumed.
+        ResumeHalted,
+        /// The frames of the log are sealed with a value of the node's own.
+        SealedLog,
+        /// Users sign in through issuers, and root on a node gets emergency access.
+        SignIn,
+        /// A new VM gets stored MAC addresses, and always a cloud-init seed.
+        StoredMacs,
+        /// Old stuck operations are kept for a retry.
+        StuckOperationsStay,
+        /// Projects are isolated, and have quotas, credentials and images of their own.
+        Tenants,
+        /// Nodes record what their peers have acknowledged, to detect lost data.
+        Witnesses,
+    }
+    6 => {
+        /// A node that returns ends its absence with a new lease.
+        AbsenceEnds,
+        /// Cancelling a creation is refused where deleting the VM would be.
+        CheckedCancel,
+        /// A provider that may still have machines is deleted only with `abandon`.
+        CheckedProviderDeletion,
+        /// A failed instance releases the volumes that are detached from it.
+        DetachFromFailed,
+        /// A report of removed files names the host and its fence.
+        FencedRemovals,
+        /// Disks grow only where the host has the free space.
+        FreeSpaceChecks,
+        /// A volume that is being detached is not deleted with its VM.
+        KeptDetachingVolumes,
+        /// Instances record their rented machine, and keep the rental of a missing one.
+        MachineRecords,
+        /// Offers record the size of their disk.
+        OfferDisks,
+        /// Regions record why their offers could not be read.
+        OfferFailures,
+        /// Only the newest stuck operation of each VM is kept for a retry.
+        OneStuckOperation,
+        /// Volumes that wait for removal leave their project when it is deleted.
+        OrphanedVolumes,
+        /// A failover still removes the old copies in pools.
+        PoolCopiesSurviveFailover,
+        /// One project can fill only a share of the VMs, snapshots and queues.
+        ProjectShares,
+        /// A volume that returns to its VM keeps the layers of its snapshots.
+        Reattach,
+        /// A change to a provider reopens its closed machine types.
+        ReopenZones,
+        /// Reports and zones record why a provider refused a machine.
+        Shortages,
+        /// Snapshots record which volumes they cover.
+        SnapshotVolumes,
+        /// Fingerprints cover only the fields that are set.
+        SparseFingerprints,
+        /// After a restore, a guest found on another host can replace the restored instance.
+        Strays,
+        /// Instances that an unreachable host has not prepared are placed again.
+        WithdrawUnprepared,
+    }
+}
+
+impl State {
+    /// Whether the protocol in force has the feature.
+    #[must_use]
+    pub const fn has(&self, feature: Feature) -> bool {
+        self.protocol_version >= feature.protocol()
+    }
+
+    /// The newest protocol version that every member said it understands.
+    #[must_use]
+    pub fn protocol_common(&self) -> u32 {
+        let all = self.nodes.values().map(|node| node.protocol_max);
+        all.min().unwrap_or(self.protocol_version)
+    }
+}
