@@ -21,7 +21,8 @@ pub(crate) fn authorise(
     wall_ms: u64,
 ) -> Result<(), Rejected> {
     let denied = |message: String| Err(Rejected::new(Reason::PermissionDenied, message));
-    match (command.access(), principal) {
+    let facts = command.facts();
+    match (facts.access, principal) {
         (Access::Founding, Principal::Founder) | (Access::Token, _) => {}
         (Access::Node, Principal::Node(id)) => {
             if !state.nodes.contains_key(id) {
@@ -39,7 +40,7 @@ pub(crate) fn authorise(
             return denied("this caller is not allowed to request this".to_owned());
         }
     }
-    if command.is_growth()
+    if facts.grows
         && let Some(node) = state.full_disk()
     {
         let message = format!(

@@ -37,7 +37,7 @@ use crate::{
     name::Name,
     operation::Class,
     principal::Principal,
-    table::{Resource, Table},
+    table::{Resource, RowId},
 };
 
 /// An alert.
@@ -171,6 +171,21 @@ impl Subject {
 /// Names an alert: its rule and what it is of.
 pub type AlertKey = (Name, Subject);
 
+impl RowId for Subject {
+    fn text(&self) -> String {
+        let noun = self.noun();
+        match *self {
+            Subject::Cluster => noun.to_owned(),
+            Subject::Node(id) => format!("{noun}/{id}"),
+            Subject::Host(id) => format!("{noun}/{id}"),
+            Subject::Vm(id) => format!("{noun}/{id}"),
+            Subject::Queue(class) => format!("{noun}/{}", class.as_str()),
+            Subject::Provider(id) => format!("{noun}/{id}"),
+            Subject::Pool(id) => format!("{noun}/{id}"),
+        }
+    }
+}
+
 impl Resource for Alert {
     type Key = AlertKey;
     const KIND: &'static str = "alert";
@@ -180,20 +195,14 @@ impl Resource for Alert {
     fn key(&self) -> AlertKey {
         (self.rule.clone(), self.of)
     }
-    fn set_revision(&mut self, revision: Revision) {
-        self.revision = revision;
+    fn name(&self) -> &str {
+        &self.name
     }
     fn project(&self) -> Option<&Name> {
         self.project.as_ref()
     }
     fn text_bytes(&self) -> usize {
         0
-    }
-    fn table(state: &State) -> &Table<Alert> {
-        &state.alerts
-    }
-    fn table_mut(state: &mut State) -> &mut Table<Alert> {
-        &mut state.alerts
     }
 }
 

@@ -10,17 +10,15 @@ use std::{collections::BTreeMap, sync::Arc};
 
 use crate::{
     Draft, State,
-    cluster::PROTOCOL_OLDEST,
     follow::Consequence,
     host::{Host, Schedule},
     id::{HostId, OperationId, VmId},
     limit,
     name::Name,
-    noun::NounCommand,
     operation::Status,
-    principal::Access,
     project,
     rejected::{Category, Reason, Rejected},
+    resource::{Facts, ResourceCommand},
     setting::Key,
     vm::{self, Phase, VmSpec},
 };
@@ -197,18 +195,10 @@ fn act(state: &State, host: HostId) -> Option<Act> {
     }
 }
 
-impl NounCommand for CanaryCommand {
-    fn access(&self) -> Access {
-        Access::Node
-    }
-
-    fn is_growth(&self) -> bool {
-        // What it makes it deletes.
-        false
-    }
-
-    fn protocol(&self) -> u32 {
-        PROTOCOL_OLDEST
+impl ResourceCommand for CanaryCommand {
+    fn facts(&self) -> Facts {
+        // No growth: a canary deletes what it creates.
+        Facts::NODE
     }
 
     fn decide(self, draft: &mut Draft) -> Result<(), Rejected> {

@@ -12,11 +12,11 @@ use crate::{
     lock,
     name::Name,
     node::Node,
-    noun::NounCommand,
     operation,
-    principal::{Access, Role},
+    principal::Role,
     project::Project,
     rejected::{Reason, Rejected, Violation},
+    resource::{Facts, ResourceCommand},
     scope::Scope,
     snapshot,
     table::Resource,
@@ -152,20 +152,12 @@ pub struct Mark {
     pub chain: Digest,
 }
 
-impl NounCommand for ClusterCommand {
-    fn access(&self) -> Access {
+impl ResourceCommand for ClusterCommand {
+    fn facts(&self) -> Facts {
         match self {
-            ClusterCommand::Found(_) => Access::Founding,
-            ClusterCommand::Tick(_) | ClusterCommand::Raise { .. } => Access::Node,
+            ClusterCommand::Found(_) => Facts::FOUNDING,
+            ClusterCommand::Tick(_) | ClusterCommand::Raise { .. } => Facts::NODE,
         }
-    }
-
-    fn is_growth(&self) -> bool {
-        false
-    }
-
-    fn protocol(&self) -> u32 {
-        PROTOCOL_OLDEST
     }
 
     fn decide(self, draft: &mut Draft) -> Result<(), Rejected> {

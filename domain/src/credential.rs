@@ -12,17 +12,16 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    Draft, Revision, State,
-    cluster::PROTOCOL_OLDEST,
+    Draft, Feature, Revision, State,
     id::{CredentialId, Digest},
     limit,
     name::Name,
-    noun::NounCommand,
-    principal::{Access, Role},
+    principal::Role,
     project,
     rejected::{Reason, Rejected},
+    resource::{Facts, ResourceCommand},
     scope::{About, Scope},
-    table::{Resource, Table},
+    table::Resource,
 };
 
 /// A credential.
@@ -108,8 +107,8 @@ impl Resource for Credential {
     fn key(&self) -> CredentialId {
         self.id
     }
-    fn set_revision(&mut self, revision: Revision) {
-        self.revision = revision;
+    fn name(&self) -> &str {
+        self.name.as_str()
     }
     fn project(&self) -> Option<&Name> {
         self.scope.project()
@@ -117,22 +116,20 @@ impl Resource for Credential {
     fn text_bytes(&self) -> usize {
         0
     }
-    fn table(state: &State) -> &Table<Credential> {
-        &state.credentials
-    }
-    fn table_mut(state: &mut State) -> &mut Table<Credential> {
-        &mut state.credentials
-    }
 }
 
-impl NounCommand for CredentialCommand {
-    fn access(&self) -> Access {
+impl ResourceCommand for CredentialCommand {
+    fn facts(&self) -> Facts {
         match self {
-            CredentialCommand::Create { .. } | CredentialCommand::Revoke { .. } => {
-                Access::Role(Role::Admin)
+            CredentialCommand::Create { scope, .. } => {
+                Facts::ADMIN.grows().needs_if(*scope != Scope::Cluster, Feature::Tenants)
             }
-            CredentialCommand::SignIn(_) | CredentialCommand::Emergency(_) => Access::Node,
-            CredentialCommand::SignOut { .. } => Access::Role(Role::Viewer),
+            CredentialCommand::Revoke { .. } => Facts::ADMIN,
+            // No growth: users must sign in to see what fills a disk.
+            CredentialCommand::SignIn(_) | CredentialCommand::Emergency(_) => {
+                Facts::NODE.needs(Feature::SignIn)
+            }
+            CredentialCommand::SignOut { .. } => Facts::VIEWER.needs(Feature::SignIn),
         }
     }
 
@@ -149,28 +146,6 @@ impl NounCommand for CredentialCommand {
                 let row = state.credentials.get(credential);
                 About::object(Credential::KIND, credential, row.and_then(|row| row.project()))
             }
-        }
-    }
-
-    fn is_growth(&self) -> bool {
-        match self {
-            CredentialCommand::Create { .. } => true,
-            // Whoever wants to see what fills a disk has to sign in.
-            CredentialCommand::Revoke { .. }
-            | CredentialCommand::SignIn(_)
-            | CredentialCommand::Emergency(_)
-            | CredentialCommand::SignOut { .. } => false,
-        }
-    }
-
-    fn protocol(&self) -> u32 {
-        match self {
-            CredentialCommand::Create { scope: Scope::Project(_), .. }
-            | CredentialCommand::SignIn(_)
-            | CredentialCommand::Emergency(_)
-            | CredentialCommand::SignOut { .. } => 5,
-            CredentialCommand::Create { scope: Scope::Cluster, .. }
-            | CredentialCommand::Revoke { .. } => PROTOCOL_OLDEST,
         }
     }
 

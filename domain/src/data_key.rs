@@ -10,11 +10,10 @@ use crate::{
     follow::Consequence,
     id::ProviderId,
     name::Name,
-    noun::NounCommand,
-    principal::{Access, Role},
     rejected::{Reason, Rejected},
+    resource::{Facts, ResourceCommand},
     sealed::Sealed,
-    table::{Resource, Table},
+    table::Resource,
 };
 
 /// The data key. There is one at a time.
@@ -82,20 +81,14 @@ impl Resource for DataKey {
     fn key(&self) -> u32 {
         self.version
     }
-    fn set_revision(&mut self, revision: Revision) {
-        self.revision = revision;
+    fn name(&self) -> &str {
+        ""
     }
     fn project(&self) -> Option<&Name> {
         None
     }
     fn text_bytes(&self) -> usize {
         self.by_authority.len() + self.by_recovery.len()
-    }
-    fn table(state: &State) -> &Table<DataKey> {
-        &state.data_keys
-    }
-    fn table_mut(state: &mut State) -> &mut Table<DataKey> {
-        &mut state.data_keys
     }
 }
 
@@ -107,18 +100,10 @@ impl State {
     }
 }
 
-impl NounCommand for DataKeyCommand {
-    fn access(&self) -> Access {
-        Access::Role(Role::Admin)
-    }
-
-    /// A key can be replaced while a disk is full: whoever was robbed cannot wait.
-    fn is_growth(&self) -> bool {
-        false
-    }
-
-    fn protocol(&self) -> u32 {
-        5
+impl ResourceCommand for DataKeyCommand {
+    fn facts(&self) -> Facts {
+        // No growth: a stolen key must be replaceable while a disk is full.
+        Facts::ADMIN
     }
 
     fn decide(self, draft: &mut Draft) -> Result<(), Rejected> {

@@ -17,10 +17,10 @@ use crate::{
     id::{HostId, NodeId, OperationId, VmId},
     name::Name,
     node::Condition,
-    noun::Noun,
     operation::{Class, Grown},
     principal::Principal,
     rejected::{Reason, Rejected},
+    resource::Registered,
     table::Row,
     trace::Trace,
 };
@@ -118,7 +118,7 @@ impl Draft {
     }
 
     /// Writes a row; its revision becomes the entry's.
-    pub fn put<R: Noun>(&mut self, mut row: R) {
+    pub fn put<R: Registered>(&mut self, mut row: R) {
         self.expect_own::<R>();
         row.set_revision(self.revision());
         let row = Arc::new(row);
@@ -130,7 +130,7 @@ impl Draft {
     }
 
     /// Removes a row, if it is there.
-    pub fn delete<R: Noun>(&mut self, key: R::Key) {
+    pub fn delete<R: Registered>(&mut self, key: R::Key) {
         self.expect_own::<R>();
         let Some(old) = R::table_mut(self.change()).remove(&key) else { return };
         R::reindex(self.change(), Some(&old), None);
@@ -146,7 +146,7 @@ impl Draft {
     }
 
     /// A rule writes its own noun's rows only.
-    fn expect_own<R: Noun>(&self) {
+    fn expect_own<R: Registered>(&self) {
         debug_assert!(
             self.rule.is_none_or(|own| own.contains(&R::KIND)),
             "a rule of {:?} writes a row of {}: say it as a consequence",

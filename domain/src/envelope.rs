@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-pub use crate::noun::Command;
+pub use crate::resource::Command;
 use crate::{
     Revision,
     id::{Digest, RequestId},

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use imbl::Vector;
 use serde::{Deserialize, Serialize};
 
-pub use crate::noun::{Change, KINDS, RowKey};
+pub use crate::resource::{Change, KINDS, RowKey};
 use crate::{
     Revision,
     envelope::{Outcome, Request},
@@ -87,6 +87,18 @@ impl Change {
     #[must_use]
     pub fn key(&self) -> RowKey {
         self.row().key()
+    }
+
+    /// The row's id or, where the name is the identity, its name.
+    #[must_use]
+    pub fn id_text(&self) -> String {
+        self.row().id_text()
+    }
+
+    /// The row's name. For a removed row it is known only if the key contains it.
+    #[must_use]
+    pub fn name(&self) -> Option<&str> {
+        self.row().name()
     }
 
     /// Whether the row was removed.

@@ -54,7 +54,7 @@ use crate::{
     label::Labels,
     name::Name,
     operation,
-    table::{Resource, Table},
+    table::Resource,
     volume,
 };
 
@@ -123,20 +123,14 @@ impl Resource for Host {
     fn key(&self) -> HostId {
         self.id
     }
-    fn set_revision(&mut self, revision: Revision) {
-        self.revision = revision;
+    fn name(&self) -> &str {
+        self.name.as_str()
     }
     fn project(&self) -> Option<&Name> {
         None
     }
     fn text_bytes(&self) -> usize {
         0
-    }
-    fn table(state: &State) -> &Table<Host> {
-        &state.hosts
-    }
-    fn table_mut(state: &mut State) -> &mut Table<Host> {
-        &mut state.hosts
     }
 
     fn follows(old: Option<&Host>, new: Option<&Host>, looks: &mut Looks) {
@@ -156,10 +150,10 @@ impl Resource for Host {
 
     fn reindex(state: &mut State, old: Option<&Host>, new: Option<&Host>) {
         if let Some(old) = old {
-            state.host_names.remove(&old.name);
+            state.indexes.host_names.remove(&old.name);
         }
         if let Some(new) = new {
-            state.host_names.insert(new.name.clone(), new.id);
+            state.indexes.host_names.insert(new.name.clone(), new.id);
         }
     }
 }
@@ -168,18 +162,18 @@ impl State {
     /// The host called `name`.
     #[must_use]
     pub fn host_named(&self, name: &Name) -> Option<&std::sync::Arc<Host>> {
-        self.hosts.get(self.host_names.get(name)?)
+        self.hosts.get(self.indexes.host_names.get(name)?)
     }
 
     /// All hosts in the order of their names.
     pub fn hosts_by_name(&self) -> impl Iterator<Item = &std::sync::Arc<Host>> {
-        self.host_names.values().filter_map(|id| self.hosts.get(id))
+        self.indexes.host_names.values().filter_map(|id| self.hosts.get(id))
     }
 
     /// What instances take of `host`.
     #[must_use]
     pub fn used_on(&self, host: HostId) -> Capacity {
-        self.used.get(&host).copied().unwrap_or_default()
+        self.indexes.used.get(&host).copied().unwrap_or_default()
     }
 }
 

@@ -18,7 +18,7 @@ use crate::{
     id::{Digest, ImageId, NodeId},
     limit,
     name::Name,
-    table::{Resource, Table},
+    table::Resource,
 };
 
 /// What a file of an image is.
@@ -118,8 +118,8 @@ impl Resource for Image {
     fn key(&self) -> ImageId {
         self.id
     }
-    fn set_revision(&mut self, revision: Revision) {
-        self.revision = revision;
+    fn name(&self) -> &str {
+        self.name.as_str()
     }
     fn project(&self) -> Option<&Name> {
         self.project.as_ref()
@@ -127,20 +127,14 @@ impl Resource for Image {
     fn text_bytes(&self) -> usize {
         self.origin.len()
     }
-    fn table(state: &State) -> &Table<Image> {
-        &state.images
-    }
-    fn table_mut(state: &mut State) -> &mut Table<Image> {
-        &mut state.images
-    }
 
     fn reindex(state: &mut State, old: Option<&Image>, new: Option<&Image>) {
         let name = |image: &Image| (image.project.clone(), image.name.clone());
         if let Some(old) = old {
-            state.image_names.remove(&name(old));
+            state.indexes.image_names.remove(&name(old));
         }
         if let Some(new) = new {
-            state.image_names.insert(name(new), new.id);
+            state.indexes.image_names.insert(name(new), new.id);
         }
     }
 }
@@ -149,19 +143,19 @@ impl State {
     /// The image called `name` that every project may use.
     #[must_use]
     pub fn image_named(&self, name: &Name) -> Option<&Arc<Image>> {
-        self.images.get(self.image_names.get(&(None, name.clone()))?)
+        self.images.get(self.indexes.image_names.get(&(None, name.clone()))?)
     }
 
     /// The image that `name` means in a project: its own, or else one that every project may use.
     #[must_use]
     pub fn image_in(&self, project: &Name, name: &Name) -> Option<&Arc<Image>> {
-        let own = self.image_names.get(&(Some(project.clone()), name.clone()));
+        let own = self.indexes.image_names.get(&(Some(project.clone()), name.clone()));
         own.and_then(|id| self.images.get(id)).or_else(|| self.image_named(name))
     }
 
     /// All images: first those that every project may use, then those of one project after the other; by name.
     pub fn images_by_name(&self) -> impl Iterator<Item = &Arc<Image>> {
-        self.image_names.values().filter_map(|id| self.images.get(id))
+        self.indexes.image_names.values().filter_map(|id| self.images.get(id))
     }
 
     /// How many VMs use the image.

@@ -66,7 +66,7 @@ use crate::{
     name::Name,
     project,
     rental::{self, MachineRecord, Rental},
-    table::{Resource, Table, shift},
+    table::{Resource, shift},
     vm::{self, Layer, Vm, VmSpec},
 };
 
@@ -258,20 +258,14 @@ impl Resource for Instance {
     fn key(&self) -> InstanceId {
         self.id
     }
-    fn set_revision(&mut self, revision: Revision) {
-        self.revision = revision;
+    fn name(&self) -> &str {
+        ""
     }
     fn project(&self) -> Option<&Name> {
         None
     }
     fn text_bytes(&self) -> usize {
         self.spec.text_bytes()
-    }
-    fn table(state: &State) -> &Table<Instance> {
-        &state.instances
-    }
-    fn table_mut(state: &mut State) -> &mut Table<Instance> {
-        &mut state.instances
     }
 
     fn follows(old: Option<&Instance>, new: Option<&Instance>, looks: &mut Looks) {
@@ -296,25 +290,29 @@ impl Resource for Instance {
             }
         }
         let host = |instance: &Instance| (instance.host, instance.id);
-        shift(&mut state.instances_by_host, old.map(host), new.map(host));
+        shift(&mut state.indexes.instances_by_host, old.map(host), new.map(host));
         if let Some(new) = new.filter(|_| moved) {
             by_vm(state, new.role).insert(new.vm, new.id);
         }
         let takes = |instance: &Instance| (instance.host, instance.booked);
-        tally(&mut state.used, old.map(takes), new.map(takes));
+        tally(&mut state.indexes.used, old.map(takes), new.map(takes));
         let rents = |instance: Option<&Instance>| instance.and_then(|row| row.rental.clone());
         rental::reindex(state, rents(old).as_deref(), rents(new).as_deref());
         let moves = |instance: &&Instance| instance.guarded;
-        tally(&mut state.movable, old.filter(moves).map(takes), new.filter(moves).map(takes));
+        tally(
+            &mut state.indexes.movable,
+            old.filter(moves).map(takes),
+            new.filter(moves).map(takes),
+        );
         if let Some((vm, before)) = booked {
             project::booking_changed(state, vm, before);
         }
         // Whether a VM has an instance at all has not changed otherwise.
         let Some(vm) = new.or(old).filter(|_| moved).map(|instance| instance.vm) else { return };
         let wants = state.vms.get(&vm).is_some_and(|vm| !vm.deleting);
-        let unplaced = wants && !state.instances_by_vm.contains_key(&vm);
-        let was = state.unplaced.contains(&vm);
-        shift(&mut state.unplaced, was.then_some(vm), unplaced.then_some(vm));
+        let unplaced = wants && !state.indexes.instances_by_vm.contains_key(&vm);
+        let was = state.indexes.unplaced.contains(&vm);
+        shift(&mut state.indexes.unplaced, was.then_some(vm), unplaced.then_some(vm));
     }
 }
 
@@ -342,8 +340,8 @@ pub(crate) fn tally(
 
 fn by_vm(state: &mut State, role: Role) -> &mut imbl::OrdMap<VmId, InstanceId> {
     match role {
-        Role::Active => &mut state.instances_by_vm,
-        Role::Incoming | Role::Retiring => &mut state.spares_by_vm,
+        Role::Active => &mut state.indexes.instances_by_vm,
+        Role::Incoming | Role::Retiring => &mut state.indexes.spares_by_vm,
     }
 }
 
@@ -351,7 +349,7 @@ impl State {
     /// The active instance of `vm`, if it has one.
     #[must_use]
     pub fn instance_of(&self, vm: VmId) -> Option<&Arc<Instance>> {
-        self.instances.get(self.instances_by_vm.get(&vm)?)
+        self.instances.get(self.indexes.instances_by_vm.get(&vm)?)
     }
 
     /// The host of the VM's active instance.
@@ -363,12 +361,12 @@ impl State {
     /// The other instance of `vm`, if it has one: incoming or retiring.
     #[must_use]
     pub fn spare_of(&self, vm: VmId) -> Option<&Arc<Instance>> {
-        self.instances.get(self.spares_by_vm.get(&vm)?)
+        self.instances.get(self.indexes.spares_by_vm.get(&vm)?)
     }
 
     /// Every instance that is not its VM's active one.
     pub fn spares(&self) -> impl Iterator<Item = &Arc<Instance>> {
-        self.spares_by_vm.values().filter_map(|id| self.instances.get(id))
+        self.indexes.spares_by_vm.values().filter_map(|id| self.instances.get(id))
     }
 
     /// The instance of `vm` on `host`; there is one at most.
@@ -383,7 +381,10 @@ impl State {
         use newtype_uuid::GenericUuid;
         let from = (host, InstanceId::from_untyped_uuid(uuid::Uuid::nil()));
         let upto = (host, InstanceId::from_untyped_uuid(uuid::Uuid::max()));
-        self.instances_by_host.range(from..=upto).filter_map(|(_, id)| self.instances.get(id))
+        self.indexes
+            .instances_by_host
+            .range(from..=upto)
+            .filter_map(|(_, id)| self.instances.get(id))
     }
 
     /// Whether what the row says of `instance` can be relied on.

@@ -9,11 +9,10 @@ use crate::{
     follow::Consequence,
     limit::{self, PLACE_BYTES_MAX},
     name::Name,
-    noun::NounCommand,
-    principal::{Access, Role},
     rejected::{Reason, Rejected, Violation},
+    resource::{Facts, ResourceCommand},
     sealed::Sealed,
-    table::{Resource, Table},
+    table::Resource,
 };
 
 /// An issuer.
@@ -84,8 +83,8 @@ impl Resource for Issuer {
     fn key(&self) -> Name {
         self.name.clone()
     }
-    fn set_revision(&mut self, revision: Revision) {
-        self.revision = revision;
+    fn name(&self) -> &str {
+        self.name.as_str()
     }
     fn project(&self) -> Option<&Name> {
         None
@@ -95,28 +94,14 @@ impl Resource for Issuer {
         let texts = [&self.url, &self.client_id, &self.groups_claim, &self.scopes];
         texts.map(String::len).iter().sum::<usize>() + secret
     }
-    fn table(state: &State) -> &Table<Issuer> {
-        &state.issuers
-    }
-    fn table_mut(state: &mut State) -> &mut Table<Issuer> {
-        &mut state.issuers
-    }
 }
 
-impl NounCommand for IssuerCommand {
-    fn access(&self) -> Access {
-        Access::Role(Role::Admin)
-    }
-
-    fn is_growth(&self) -> bool {
+impl ResourceCommand for IssuerCommand {
+    fn facts(&self) -> Facts {
         match self {
-            IssuerCommand::Create(_) => true,
-            IssuerCommand::Update(_) | IssuerCommand::Delete { .. } => false,
+            IssuerCommand::Create(_) => Facts::ADMIN.grows(),
+            IssuerCommand::Update(_) | IssuerCommand::Delete { .. } => Facts::ADMIN,
         }
-    }
-
-    fn protocol(&self) -> u32 {
-        5
     }
 
     fn decide(self, draft: &mut Draft) -> Result<(), Rejected> {

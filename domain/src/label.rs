@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use smol_str::SmolStr;
 
 use crate::{
-    cluster::PROTOCOL_OLDEST,
+    Feature,
     name::{Name, checked_text},
 };
 
@@ -57,10 +57,9 @@ impl From<Name> for LabelKey {
     }
 }
 
-/// The oldest protocol that reads all of these keys: until the fifth they were names.
-pub(crate) fn protocol<'a>(keys: impl IntoIterator<Item = &'a LabelKey>) -> u32 {
-    let are_names = keys.into_iter().all(|key| Name::new(key.as_str()).is_ok());
-    if are_names { PROTOCOL_OLDEST } else { 5 }
+/// The feature that these keys need, if one of them is not a name.
+pub(crate) fn feature<'a>(keys: impl IntoIterator<Item = &'a LabelKey>) -> Option<Feature> {
+    keys.into_iter().any(|key| Name::new(key.as_str()).is_err()).then_some(Feature::LabelKeys)
 }
 
 #[cfg(test)]
@@ -81,7 +80,7 @@ mod tests {
         ];
         for (text, since) in good {
             let key = LabelKey::new(text).unwrap();
-            assert_eq!((key.as_str(), protocol([&key])), (text, since));
+            assert_eq!((key.as_str(), feature([&key]).map_or(4, Feature::protocol)), (text, since));
         }
         for bad in ["", "a b", "a=b", "a:b", "a!", "ä", "a\0", "a,b", &"x".repeat(318)] {
             assert!(LabelKey::new(bad).is_err(), "{bad:?}");

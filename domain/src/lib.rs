@@ -55,12 +55,13 @@ mod apply;
 mod draft;
 mod fingerprint;
 mod follow;
-mod noun;
 mod protocol;
+mod resource;
 mod revision;
 
 pub use apply::{Applied, Applier};
 pub use draft::Draft;
 pub use protocol::Feature;
+pub use resource::Tables;
 pub use revision::{Fence, Revision};
 pub use state::State;

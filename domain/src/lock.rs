@@ -17,16 +17,14 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     Draft, Fence, Revision, State,
-    cluster::PROTOCOL_OLDEST,
     id::TicketId,
     limit,
     name::Name,
-    noun::NounCommand,
-    principal::{Access, Role},
     project,
     rejected::{Reason, Rejected, Violation},
+    resource::{Facts, ResourceCommand},
     scope::About,
-    table::{Resource, Table},
+    table::Resource,
 };
 
 /// Who holds a lock. Times are lease time, milliseconds.
@@ -119,8 +117,8 @@ impl Resource for Lock {
     fn key(&self) -> LockKey {
         (self.project.clone(), self.name.clone())
     }
-    fn set_revision(&mut self, revision: Revision) {
-        self.revision = revision;
+    fn name(&self) -> &str {
+        self.name.as_str()
     }
     fn project(&self) -> Option<&Name> {
         Some(&self.project)
@@ -128,12 +126,6 @@ impl Resource for Lock {
     fn text_bytes(&self) -> usize {
         let waiting = self.waiters.iter().map(|waiter| waiter.owner.len() + 64);
         self.holder.owner.len() + waiting.sum::<usize>()
-    }
-    fn table(state: &State) -> &Table<Lock> {
-        &state.locks
-    }
-    fn table_mut(state: &mut State) -> &mut Table<Lock> {
-        &mut state.locks
     }
     fn left_in<'a>(state: &'a State, project: &'a Name) -> impl Iterator<Item = &'a Arc<Lock>> {
         state.locks_in(project)
@@ -144,10 +136,10 @@ impl Resource for Lock {
 
     fn reindex(state: &mut State, old: Option<&Lock>, new: Option<&Lock>) {
         if let Some(old) = old {
-            state.locks_by_end.remove(&(old.ends_ms(), old.key()));
+            state.indexes.locks_by_end.remove(&(old.ends_ms(), old.key()));
         }
         if let Some(new) = new {
-            state.locks_by_end.insert((new.ends_ms(), new.key()));
+            state.indexes.locks_by_end.insert((new.ends_ms(), new.key()));
         }
     }
 }
@@ -160,9 +152,12 @@ impl Lock {
     }
 }
 
-impl NounCommand for LockCommand {
-    fn access(&self) -> Access {
-        Access::Role(Role::Operator)
+impl ResourceCommand for LockCommand {
+    fn facts(&self) -> Facts {
+        match self {
+            LockCommand::Acquire { .. } => Facts::OPERATOR.grows(),
+            LockCommand::Renew { .. } | LockCommand::Release { .. } => Facts::OPERATOR,
+        }
     }
 
     fn about(&self, _: &State) -> About {
@@ -170,17 +165,6 @@ impl NounCommand for LockCommand {
         | LockCommand::Renew { lock: (project, _), .. }
         | LockCommand::Release { lock: (project, _), .. }) = self;
         About::project(project)
-    }
-
-    fn is_growth(&self) -> bool {
-        match self {
-            LockCommand::Acquire { .. } => true,
-            LockCommand::Renew { .. } | LockCommand::Release { .. } => false,
-        }
-    }
-
-    fn protocol(&self) -> u32 {
-        PROTOCOL_OLDEST
     }
 
     fn decide(self, draft: &mut Draft) -> Result<(), Rejected> {
@@ -321,7 +305,7 @@ fn settle(draft: &mut Draft, key: &LockKey) {
 pub(crate) fn expire(draft: &mut Draft) {
     for _ in 0..limit::BATCH_MAX {
         let state = draft.state();
-        let Some((ends_ms, key)) = state.locks_by_end.get_min().cloned() else { return };
+        let Some((ends_ms, key)) = state.indexes.locks_by_end.get_min().cloned() else { return };
         if ends_ms >= state.now_ms {
             return;
         }

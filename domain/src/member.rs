@@ -9,12 +9,12 @@ use crate::{
     issuer,
     limit::{self, PLACE_BYTES_MAX},
     name::Name,
-    noun::NounCommand,
-    principal::{Access, Role},
+    principal::Role,
     project,
     rejected::{Reason, Rejected, Violation},
+    resource::{Facts, ResourceCommand},
     scope::{About, Scope},
-    table::{Resource, Table},
+    table::{Resource, RowId},
 };
 
 /// Who is meant, in the words of the issuer.
@@ -70,6 +70,15 @@ pub enum MemberCommand {
     },
 }
 
+impl RowId for MemberKey {
+    fn text(&self) -> String {
+        format!("{}/{}", self.1, self.2.as_str())
+    }
+    fn name(&self) -> Option<&str> {
+        Some(self.2.as_str())
+    }
+}
+
 impl Resource for Member {
     type Key = MemberKey;
     const KIND: &'static str = "member";
@@ -79,8 +88,8 @@ impl Resource for Member {
     fn key(&self) -> MemberKey {
         self.key.clone()
     }
-    fn set_revision(&mut self, revision: Revision) {
-        self.revision = revision;
+    fn name(&self) -> &str {
+        self.key.2.as_str()
     }
     fn project(&self) -> Option<&Name> {
         self.key.0.project()
@@ -88,33 +97,19 @@ impl Resource for Member {
     fn text_bytes(&self) -> usize {
         self.key.2.as_str().len()
     }
-    fn table(state: &State) -> &Table<Member> {
-        &state.members
-    }
-    fn table_mut(state: &mut State) -> &mut Table<Member> {
-        &mut state.members
-    }
 }
 
-impl NounCommand for MemberCommand {
-    fn access(&self) -> Access {
-        Access::Role(Role::Admin)
+impl ResourceCommand for MemberCommand {
+    fn facts(&self) -> Facts {
+        match self {
+            MemberCommand::Set { .. } => Facts::ADMIN.grows(),
+            MemberCommand::Remove { .. } => Facts::ADMIN,
+        }
     }
 
     fn about(&self, _: &State) -> About {
         let (MemberCommand::Set { member, .. } | MemberCommand::Remove { member }) = self;
         member.0.project().map_or(About::Cluster, About::project)
-    }
-
-    fn is_growth(&self) -> bool {
-        match self {
-            MemberCommand::Set { .. } => true,
-            MemberCommand::Remove { .. } => false,
-        }
-    }
-
-    fn protocol(&self) -> u32 {
-        5
     }
 
     fn decide(self, draft: &mut Draft) -> Result<(), Rejected> {

@@ -9,16 +9,14 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     Draft, Revision, State,
-    cluster::PROTOCOL_OLDEST,
     label::{self, Labels},
     limit,
     name::Name,
-    noun::NounCommand,
     operation::Terms,
-    principal::{Access, Role},
     rejected::{Rejected, Violation},
+    resource::{Facts, ResourceCommand},
     setting::Key,
-    table::{Resource, Table},
+    table::Resource,
     vm::Vm,
 };
 
@@ -67,20 +65,14 @@ impl Resource for MigrationPolicy {
     fn key(&self) -> Name {
         self.name.clone()
     }
-    fn set_revision(&mut self, revision: Revision) {
-        self.revision = revision;
+    fn name(&self) -> &str {
+        self.name.as_str()
     }
     fn project(&self) -> Option<&Name> {
         self.project.as_ref()
     }
     fn text_bytes(&self) -> usize {
         self.labels.iter().map(|(label, value)| label.as_str().len() + value.len()).sum()
-    }
-    fn table(state: &State) -> &Table<MigrationPolicy> {
-        &state.migration_policies
-    }
-    fn table_mut(state: &mut State) -> &mut Table<MigrationPolicy> {
-        &mut state.migration_policies
     }
     fn why_kept(&self, project: &Name, _: usize) -> String {
         let name = &self.name;
@@ -109,22 +101,13 @@ impl State {
     }
 }
 
-impl NounCommand for MigrationPolicyCommand {
-    fn access(&self) -> Access {
-        Access::Role(Role::Admin)
-    }
-
-    fn is_growth(&self) -> bool {
+impl ResourceCommand for MigrationPolicyCommand {
+    fn facts(&self) -> Facts {
         match self {
-            MigrationPolicyCommand::Set { .. } => true,
-            MigrationPolicyCommand::Delete { .. } => false,
-        }
-    }
-
-    fn protocol(&self) -> u32 {
-        match self {
-            MigrationPolicyCommand::Set { labels, .. } => label::protocol(labels.keys()),
-            MigrationPolicyCommand::Delete { .. } => PROTOCOL_OLDEST,
+            MigrationPolicyCommand::Set { labels, .. } => {
+                Facts::ADMIN.grows().needs(label::feature(labels.keys()))
+            }
+            MigrationPolicyCommand::Delete { .. } => Facts::ADMIN,
         }
     }
 

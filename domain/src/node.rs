@@ -16,7 +16,7 @@ use crate::{
     limit,
     name::Name,
     setting::Key,
-    table::{Resource, Table},
+    table::Resource,
 };
 
 /// A member of the cluster.
@@ -98,20 +98,14 @@ impl Resource for Node {
     fn key(&self) -> NodeId {
         self.id
     }
-    fn set_revision(&mut self, revision: Revision) {
-        self.revision = revision;
+    fn name(&self) -> &str {
+        self.name.as_str()
     }
     fn project(&self) -> Option<&Name> {
         None
     }
     fn text_bytes(&self) -> usize {
         0
-    }
-    fn table(state: &State) -> &Table<Node> {
-        &state.nodes
-    }
-    fn table_mut(state: &mut State) -> &mut Table<Node> {
-        &mut state.nodes
     }
 }
 

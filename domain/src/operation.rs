@@ -53,7 +53,7 @@ use crate::{
     name::Name,
     principal::Principal,
     project,
-    table::{Resource, Table, shift},
+    table::{Resource, shift},
     trace::Trace,
     vm::{self, Desired},
 };
@@ -264,20 +264,19 @@ impl Resource for Operation {
     fn key(&self) -> OperationId {
         self.id
     }
-    fn set_revision(&mut self, revision: Revision) {
-        self.revision = revision;
+    fn name(&self) -> &str {
+        match &self.subject {
+            Subject::Vm { name, .. }
+            | Subject::Host { name, .. }
+            | Subject::Volume { name, .. } => name.as_str(),
+            Subject::Cluster | Subject::Alerts { .. } | Subject::Vms { .. } => "",
+        }
     }
     fn project(&self) -> Option<&Name> {
         self.subject.project()
     }
     fn text_bytes(&self) -> usize {
         self.message.len()
-    }
-    fn table(state: &State) -> &Table<Operation> {
-        &state.operations
-    }
-    fn table_mut(state: &mut State) -> &mut Table<Operation> {
-        &mut state.operations
     }
 
     fn follows(old: Option<&Operation>, new: Option<&Operation>, looks: &mut Looks) {
@@ -291,19 +290,19 @@ impl Resource for Operation {
     fn reindex(state: &mut State, old: Option<&Operation>, new: Option<&Operation>) {
         let ended = |row: &Operation| row.status.is_final().then_some((row.revision, row.id));
         let (was, is) = (old.and_then(ended), new.and_then(ended));
-        shift(&mut state.operations_ended, was, is);
+        shift(&mut state.indexes.operations_ended, was, is);
         let stuck = |row: &Operation| (row.status == Status::Stuck).then(|| (row.vm(), row.id));
         let (was, is) = (old.and_then(stuck), new.and_then(stuck));
-        shift(&mut state.operations_stuck, was, is);
+        shift(&mut state.indexes.operations_stuck, was, is);
 
         let open = |row: &&Operation| !row.status.is_final();
         let (was, is) = (old.filter(open), new.filter(open));
         let due = |row: &Operation| (row.deadline_ms, row.id);
-        shift(&mut state.operations_open, was.map(due), is.map(due));
+        shift(&mut state.indexes.operations_open, was.map(due), is.map(due));
         let parent = |row: &Operation| row.parent.map(|parent| (parent, row.id));
-        shift(&mut state.operations_by_parent, was.and_then(parent), is.and_then(parent));
+        shift(&mut state.indexes.operations_by_parent, was.and_then(parent), is.and_then(parent));
         let host = |row: &Operation| row.host().map(|host| (host, row.id));
-        shift(&mut state.operations_by_host, was.and_then(host), is.and_then(host));
+        shift(&mut state.indexes.operations_by_host, was.and_then(host), is.and_then(host));
 
         queue::reindex(state, old, new);
         project::operation_changed(state, old, new);
@@ -347,7 +346,7 @@ impl Operation {
 impl State {
     /// The operations that have not ended, by their deadlines.
     pub fn unfinished_operations(&self) -> impl Iterator<Item = &Arc<Operation>> {
-        self.operations_open.iter().filter_map(|(_, id)| self.operations.get(id))
+        self.indexes.operations_open.iter().filter_map(|(_, id)| self.operations.get(id))
     }
 
     /// The parts of an operation that have not ended.
@@ -355,14 +354,17 @@ impl State {
         use newtype_uuid::GenericUuid;
         let from = (of, OperationId::from_untyped_uuid(uuid::Uuid::nil()));
         let upto = (of, OperationId::from_untyped_uuid(uuid::Uuid::max()));
-        self.operations_by_parent.range(from..=upto).filter_map(|(_, id)| self.operations.get(id))
+        self.indexes
+            .operations_by_parent
+            .range(from..=upto)
+            .filter_map(|(_, id)| self.operations.get(id))
     }
 
     /// The parts of an operation that did not get done, the newest first, of those that ended lately.
     pub fn failed_parts(&self, of: OperationId) -> impl Iterator<Item = &Arc<Operation>> {
         /// Nobody looks through all that has ended for a reason.
         const LOOKED_AT: usize = 1_000;
-        let ended = self.operations_ended.iter().rev().take(LOOKED_AT);
+        let ended = self.indexes.operations_ended.iter().rev().take(LOOKED_AT);
         let ended = ended.filter_map(|(_, id)| self.operations.get(id));
         ended.filter(move |row| row.parent == Some(of) && row.status != Status::Done)
     }
@@ -372,7 +374,10 @@ impl State {
         use newtype_uuid::GenericUuid;
         let from = (host, OperationId::from_untyped_uuid(uuid::Uuid::nil()));
         let upto = (host, OperationId::from_untyped_uuid(uuid::Uuid::max()));
-        self.operations_by_host.range(from..=upto).filter_map(|(_, id)| self.operations.get(id))
+        self.indexes
+            .operations_by_host
+            .range(from..=upto)
+            .filter_map(|(_, id)| self.operations.get(id))
     }
 
     /// The operations that wait for an answer of a host's driver.

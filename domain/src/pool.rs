@@ -155,7 +155,7 @@ impl State {
 
     /// What is booked in a pool, and what may come to it since it has this name, MiB.
     fn booked_in(&self, id: PoolId, name: &Name) -> u64 {
-        let booked = |account| self.pooled.get(&account).copied().unwrap_or_default();
+        let booked = |account| self.indexes.pooled.get(&account).copied().unwrap_or_default();
         booked(Account::Of(id)) + booked(Account::Named(name.clone()))
     }
 

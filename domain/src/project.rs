@@ -26,7 +26,7 @@ use crate::{
     Draft, Feature, Revision, State, limit,
     name::Name,
     rejected::{Rejected, Violation},
-    table::{Resource, Table},
+    table::Resource,
 };
 
 /// A project.
@@ -80,20 +80,14 @@ impl Resource for Project {
     fn key(&self) -> Name {
         self.name.clone()
     }
-    fn set_revision(&mut self, revision: Revision) {
-        self.revision = revision;
+    fn name(&self) -> &str {
+        self.name.as_str()
     }
     fn project(&self) -> Option<&Name> {
         Some(&self.name)
     }
     fn text_bytes(&self) -> usize {
         0
-    }
-    fn table(state: &State) -> &Table<Project> {
-        &state.projects
-    }
-    fn table_mut(state: &mut State) -> &mut Table<Project> {
-        &mut state.projects
     }
 }
 

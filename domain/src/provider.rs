@@ -25,7 +25,7 @@ use crate::{
     rejected::{Reason, Rejected},
     rental::Spend,
     sealed::Sealed,
-    table::{Resource, Table},
+    table::Resource,
 };
 
 /// An account at a cloud.
@@ -89,8 +89,8 @@ impl Resource for Provider {
     fn key(&self) -> ProviderId {
         self.id
     }
-    fn set_revision(&mut self, revision: Revision) {
-        self.revision = revision;
+    fn name(&self) -> &str {
+        self.name.as_str()
     }
     fn project(&self) -> Option<&Name> {
         None
@@ -101,19 +101,13 @@ impl Resource for Provider {
         let (images, machines) = (images.sum::<usize>(), machines.sum::<usize>());
         self.endpoint.len() + self.credentials.bytes.len() + images + machines
     }
-    fn table(state: &State) -> &Table<Provider> {
-        &state.providers
-    }
-    fn table_mut(state: &mut State) -> &mut Table<Provider> {
-        &mut state.providers
-    }
 
     fn reindex(state: &mut State, old: Option<&Provider>, new: Option<&Provider>) {
         if let Some(old) = old {
-            state.provider_names.remove(&old.name);
+            state.indexes.provider_names.remove(&old.name);
         }
         if let Some(new) = new {
-            state.provider_names.insert(new.name.clone(), new.id);
+            state.indexes.provider_names.insert(new.name.clone(), new.id);
         }
     }
 }
@@ -122,12 +116,12 @@ impl State {
     /// The provider called `name`.
     #[must_use]
     pub fn provider_named(&self, name: &Name) -> Option<&Arc<Provider>> {
-        self.providers.get(self.provider_names.get(name)?)
+        self.providers.get(self.indexes.provider_names.get(name)?)
     }
 
     /// All providers in the order of their names.
     pub fn providers_by_name(&self) -> impl Iterator<Item = &Arc<Provider>> {
-        self.provider_names.values().filter_map(|id| self.providers.get(id))
+        self.indexes.provider_names.values().filter_map(|id| self.providers.get(id))
     }
 
     /// The zones of a provider.

@@ -2,12 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::{
-    Revision, State,
-    id::ProviderId,
-    name::Name,
-    table::{Resource, Table},
-};
+use crate::{Revision, id::ProviderId, name::Name, table::Resource};
 
 /// A region of a provider's account, with the machine types that it has.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -74,19 +69,13 @@ impl Resource for Region {
     fn key(&self) -> Self::Key {
         (self.provider, self.name.clone())
     }
-    fn set_revision(&mut self, revision: Revision) {
-        self.revision = revision;
+    fn name(&self) -> &str {
+        &self.name
     }
     fn project(&self) -> Option<&Name> {
         None
     }
     fn text_bytes(&self) -> usize {
         self.offers.iter().map(|offer| size_of::<Offer>() + offer.machine.len()).sum()
-    }
-    fn table(state: &State) -> &Table<Region> {
-        &state.regions
-    }
-    fn table_mut(state: &mut State) -> &mut Table<Region> {
-        &mut state.regions
     }
 }

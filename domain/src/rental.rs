@@ -171,14 +171,14 @@ impl State {
     /// What is rented from a provider for one project.
     #[must_use]
     pub fn rented_for(&self, provider: ProviderId, project: &Name) -> Spend {
-        self.rented.get(&(provider, project.clone())).copied().unwrap_or_default()
+        self.indexes.rented.get(&(provider, project.clone())).copied().unwrap_or_default()
     }
 
     /// What is rented from a provider in all.
     #[must_use]
     pub fn rented_from(&self, provider: ProviderId) -> Spend {
         let from = (provider, Name::first());
-        let projects = self.rented.range(from..).take_while(|((of, _), _)| *of == provider);
+        let projects = self.indexes.rented.range(from..).take_while(|((of, _), _)| *of == provider);
         projects.fold(Spend::default(), |sum, (_, spend)| sum.with(*spend))
     }
 }
@@ -194,11 +194,11 @@ pub(crate) fn reindex(state: &mut State, old: Option<&Rental>, new: Option<&Rent
     }
     let mut change = |rental: &Rental, how: fn(Spend, Spend) -> Spend| {
         let key = (rental.provider, rental.project.clone());
-        let sum = how(state.rented.get(&key).copied().unwrap_or_default(), rental.spend());
+        let sum = how(state.indexes.rented.get(&key).copied().unwrap_or_default(), rental.spend());
         if sum == Spend::default() {
-            state.rented.remove(&key);
+            state.indexes.rented.remove(&key);
         } else {
-            state.rented.insert(key, sum);
+            state.indexes.rented.insert(key, sum);
         }
     };
     old.into_iter().for_each(|old| change(old, Spend::without));

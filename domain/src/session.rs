@@ -9,11 +9,11 @@ use crate::{
     id::{CredentialId, Digest},
     limit::{SESSION_CODE_MS, SESSION_IDLE_MS, SESSION_STEP_MS, SESSIONS_OF_CREDENTIAL_MAX},
     name::Name,
-    noun::NounCommand,
-    principal::{Access, Principal, Role},
+    principal::Principal,
     rejected::{Reason, Rejected},
+    resource::{Facts, ResourceCommand},
     scope::About,
-    table::{Resource, Table},
+    table::{Resource, RowId},
 };
 
 /// What a session is known by: whose it is, and SHA-256 of its secret.
@@ -82,6 +82,13 @@ impl SessionCommand {
     }
 }
 
+impl RowId for SessionKey {
+    /// Leaves out the hash, which is of no use to readers.
+    fn text(&self) -> String {
+        self.0.to_string()
+    }
+}
+
 impl Resource for Session {
     type Key = SessionKey;
     const KIND: &'static str = "session";
@@ -91,8 +98,8 @@ impl Resource for Session {
     fn key(&self) -> SessionKey {
         self.key
     }
-    fn set_revision(&mut self, revision: Revision) {
-        self.revision = revision;
+    fn name(&self) -> &str {
+        ""
     }
     /// Its credential says it.
     fn project(&self) -> Option<&Name> {
@@ -100,12 +107,6 @@ impl Resource for Session {
     }
     fn text_bytes(&self) -> usize {
         0
-    }
-    fn table(state: &State) -> &Table<Session> {
-        &state.sessions
-    }
-    fn table_mut(state: &mut State) -> &mut Table<Session> {
-        &mut state.sessions
     }
 }
 
@@ -118,24 +119,16 @@ impl State {
     }
 }
 
-impl NounCommand for SessionCommand {
-    fn access(&self) -> Access {
-        Access::Role(Role::Viewer)
+impl ResourceCommand for SessionCommand {
+    fn facts(&self) -> Facts {
+        // No growth: users must sign in to see what fills a disk.
+        Facts::VIEWER
     }
 
     fn about(&self, state: &State) -> About {
         let (credential, _) = self.session();
         let row = state.credentials.get(credential);
         About::object(Session::KIND, credential, row.and_then(|row| row.project()))
-    }
-
-    /// Whoever wants to see what fills a disk has to sign in.
-    fn is_growth(&self) -> bool {
-        false
-    }
-
-    fn protocol(&self) -> u32 {
-        5
     }
 
     fn decide(self, draft: &mut Draft) -> Result<(), Rejected> {

@@ -3,13 +3,11 @@
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    Draft, Revision, State,
-    cluster::PROTOCOL_OLDEST,
+    Draft, Feature, Revision, State,
     name::Name,
-    noun::NounCommand,
-    principal::{Access, Role},
     rejected::{Rejected, Violation},
-    table::{Resource, Table},
+    resource::{Facts, ResourceCommand},
+    table::{Resource, RowId},
 };
 
 /// What a setting is: its name, bounds, default and meaning.
@@ -117,6 +115,15 @@ pub enum SettingCommand {
     },
 }
 
+impl RowId for Key {
+    fn text(&self) -> String {
+        self.definition().name.to_owned()
+    }
+    fn name(&self) -> Option<&str> {
+        Some(self.definition().name)
+    }
+}
+
 impl Resource for Setting {
     type Key = Key;
     const KIND: &'static str = "setting";
@@ -124,20 +131,14 @@ impl Resource for Setting {
     fn key(&self) -> Key {
         self.key
     }
-    fn set_revision(&mut self, revision: Revision) {
-        self.revision = revision;
+    fn name(&self) -> &str {
+        self.key.definition().name
     }
     fn project(&self) -> Option<&Name> {
         None
     }
     fn text_bytes(&self) -> usize {
         0
-    }
-    fn table(state: &State) -> &Table<Setting> {
-        &state.settings
-    }
-    fn table_mut(state: &mut State) -> &mut Table<Setting> {
-        &mut state.settings
     }
 }
 
@@ -157,20 +158,12 @@ impl State {
     }
 }
 
-impl NounCommand for SettingCommand {
-    fn access(&self) -> Access {
-        Access::Role(Role::Admin)
-    }
-
-    fn is_growth(&self) -> bool {
-        false
-    }
-
-    fn protocol(&self) -> u32 {
+impl ResourceCommand for SettingCommand {
+    fn facts(&self) -> Facts {
         let (SettingCommand::Set { key, .. } | SettingCommand::Reset { key }) = self;
-        let is_newer =
-            matches!(key, Key::HostAwayMs | Key::HostRebootMs | Key::PoolOvercommitPercent);
-        if is_newer { 5 } else { PROTOCOL_OLDEST }
+        Facts::ADMIN
+            .needs_if(matches!(key, Key::HostAwayMs | Key::HostRebootMs), Feature::Absences)
+            .needs_if(*key == Key::PoolOvercommitPercent, Feature::DiskSpace)
     }
 
     fn decide(self, draft: &mut Draft) -> Result<(), Rejected> {

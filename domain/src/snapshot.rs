@@ -19,7 +19,7 @@ use crate::{
     Revision, State,
     id::{VmId, VolumeId},
     name::Name,
-    table::{Resource, Table, shift},
+    table::{Resource, shift},
     vm::{Layer, VmSpec},
 };
 
@@ -70,8 +70,8 @@ impl Resource for Snapshot {
     fn key(&self) -> SnapshotKey {
         (self.vm, self.name.clone())
     }
-    fn set_revision(&mut self, revision: Revision) {
-        self.revision = revision;
+    fn name(&self) -> &str {
+        self.name.as_str()
     }
     fn project(&self) -> Option<&Name> {
         Some(&self.project)
@@ -79,28 +79,22 @@ impl Resource for Snapshot {
     fn text_bytes(&self) -> usize {
         self.spec.text_bytes()
     }
-    fn table(state: &State) -> &Table<Snapshot> {
-        &state.snapshots
-    }
-    fn table_mut(state: &mut State) -> &mut Table<Snapshot> {
-        &mut state.snapshots
-    }
 
     fn count_in(state: &State, project: &Name) -> usize {
-        state.snapshot_counts.get(project).copied().unwrap_or_default()
+        state.indexes.snapshot_counts.get(project).copied().unwrap_or_default()
     }
 
     fn reindex(state: &mut State, old: Option<&Snapshot>, new: Option<&Snapshot>) {
         if let Some(row) = old.xor(new) {
             let count = Snapshot::count_in(state, &row.project);
             match if new.is_some() { count + 1 } else { count - 1 } {
-                0 => state.snapshot_counts.remove(&row.project),
-                count => state.snapshot_counts.insert(row.project.clone(), count),
+                0 => state.indexes.snapshot_counts.remove(&row.project),
+                count => state.indexes.snapshot_counts.insert(row.project.clone(), count),
             };
         }
         let ends = |row: &Snapshot| row.taken && row.until_ms > 0;
         let end = |row: &Snapshot| ends(row).then(|| (row.until_ms, row.key()));
-        shift(&mut state.snapshots_by_end, old.and_then(end), new.and_then(end));
+        shift(&mut state.indexes.snapshots_by_end, old.and_then(end), new.and_then(end));
     }
 }
 

@@ -1,5 +1,6 @@
 //! The state of the cluster: what every node holds in memory and agrees on.
 
+mod indexes;
 mod record;
 mod single_member;
 
@@ -7,46 +8,26 @@ pub(crate) use record::is_zero;
 pub use record::{Loader, Meta, Record, RecordError, Records};
 pub use single_member::Anew;
 
-use std::sync::Arc;
+use std::ops::{Deref, DerefMut};
 
 use imbl::{OrdMap, OrdSet};
 
+use self::indexes::Indexes;
 use crate::{
-    Revision,
-    alert::{Alert, AlertKey, Rule, Silence, Trend, Voters},
+    Revision, Tables,
+    alert::{AlertKey, Trend, Voters},
     canary::Canary,
     cluster::{Cluster, Mark},
-    credential::Credential,
-    data_key::DataKey,
     event::Ring,
-    host::{Capacity, Host, Lease},
-    id::{Digest, HostId, ImageId, InstanceId, NodeId, OperationId, ProviderId, VmId, VolumeId},
-    image::Image,
-    instance::Instance,
-    issuer::Issuer,
-    lock::{Lock, LockKey},
-    member::Member,
-    migration_policy::MigrationPolicy,
-    name::Name,
-    node::{Condition, Node},
-    operation::{Class, Grown, Operation, Queue},
-    pool,
-    project::{Project, Usage},
+    host::Lease,
+    id::{Digest, HostId, NodeId, VmId},
+    node::Condition,
+    operation::{Class, Grown},
     protocol::PROTOCOL_OLDEST,
-    provider::{Currency, Provider},
-    region::Region,
-    rental::Spend,
     request::Requests,
-    session::Session,
-    setting::Setting,
-    snapshot::{Snapshot, SnapshotKey},
-    table::Table,
-    token::JoinToken,
-    vm::{LabelIndex, Layer, Mac, Vm},
-    volume::{FileWork, Volume},
 };
 
-/// The whole cluster. Persistent maps make a clone cost about a microsecond.
+/// The whole cluster. It derefs to its [`Tables`]. Persistent maps make a clone cost about a microsecond.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct State {
     /// Raised by a recovery that gives up on a majority.
@@ -65,55 +46,6 @@ pub struct State {
     pub protocol_since: u64,
     /// Who the cluster is, once it is founded.
     pub cluster: Option<Cluster>,
-
-    /// Projects by name.
-    pub projects: Table<Project>,
-    /// VMs.
-    pub vms: Table<Vm>,
-    /// Instances.
-    pub instances: Table<Instance>,
-    /// Hosts.
-    pub hosts: Table<Host>,
-    /// Images.
-    pub images: Table<Image>,
-    /// Operations.
-    pub operations: Table<Operation>,
-    /// Locks that are held.
-    pub locks: Table<Lock>,
-    /// Settings that somebody set.
-    pub settings: Table<Setting>,
-    /// Migration policies.
-    pub migration_policies: Table<MigrationPolicy>,
-    /// Rules that say what must not be so.
-    pub alert_rules: Table<Rule>,
-    /// What they found.
-    pub alerts: Table<Alert>,
-    /// What people are not told of.
-    pub silences: Table<Silence>,
-    /// Members.
-    pub nodes: Table<Node>,
-    /// Join tokens.
-    pub tokens: Table<JoinToken>,
-    /// Credentials.
-    pub credentials: Table<Credential>,
-    /// Credentials as browsers use them.
-    pub sessions: Table<Session>,
-    /// Who lets people sign in.
-    pub issuers: Table<Issuer>,
-    /// Who has which role once they have signed in.
-    pub members: Table<Member>,
-    /// What secrets are sealed with.
-    pub data_keys: Table<DataKey>,
-    /// Accounts at clouds.
-    pub providers: Table<Provider>,
-    /// What can be rented there.
-    pub regions: Table<Region>,
-    /// Disks that live on by themselves.
-    pub volumes: Table<Volume>,
-    /// Moments of VMs' disks.
-    pub snapshots: Table<Snapshot>,
-    /// The currency that was chosen.
-    pub currencies: Table<Currency>,
 
     /// Leases of hosts; see [`crate::host::Lease`] for why they are no rows.
     pub leases: OrdMap<HostId, Lease>,
@@ -136,46 +68,8 @@ pub struct State {
     /// The newest events.
     pub events: Ring,
 
-    // Secondary indexes; each is kept by its noun's `reindex`.
-    pub(crate) vm_names: OrdMap<(Name, Name), VmId>,
-    pub(crate) vms_by_image: OrdSet<(ImageId, VmId)>,
-    pub(crate) unplaced: OrdSet<VmId>,
-    pub(crate) vm_labels: LabelIndex,
-    /// Deleted VMs whose disks are still in a pool.
-    pub(crate) deleting_in_pools: OrdSet<VmId>,
-    /// The hardware addresses that were given out.
-    pub(crate) macs: OrdSet<(Mac, VmId)>,
-    /// VMs that are still to be made from another VM's snapshot, by that.
-    pub(crate) clones: OrdSet<(VmId, Layer, VmId)>,
-    pub(crate) volume_names: OrdMap<(Name, Name), VolumeId>,
-    pub(crate) volumes_by_vm: OrdSet<(VmId, VolumeId)>,
-    /// What is booked in pools.
-    pub(crate) pooled: pool::Booked,
-    pub(crate) file_work: FileWork,
-    /// The number of snapshots in each project that has any.
-    pub(crate) snapshot_counts: OrdMap<Name, usize>,
-    pub(crate) snapshots_by_end: OrdSet<(u64, SnapshotKey)>,
-    pub(crate) instances_by_vm: OrdMap<VmId, InstanceId>,
-    pub(crate) spares_by_vm: OrdMap<VmId, InstanceId>,
-    pub(crate) instances_by_host: OrdSet<(HostId, InstanceId)>,
-    pub(crate) used: OrdMap<HostId, Capacity>,
-    pub(crate) movable: OrdMap<HostId, Capacity>,
-    pub(crate) host_names: OrdMap<Name, HostId>,
-    pub(crate) image_names: OrdMap<(Option<Name>, Name), ImageId>,
-    pub(crate) provider_names: OrdMap<Name, ProviderId>,
-    /// What is rented from providers for projects.
-    pub(crate) rented: OrdMap<(ProviderId, Name), Spend>,
-    pub(crate) operations_open: OrdSet<(u64, OperationId)>,
-    pub(crate) operations_ended: OrdSet<(Revision, OperationId)>,
-    /// By the VMs that they are of.
-    pub(crate) operations_stuck: OrdSet<(Option<VmId>, OperationId)>,
-    pub(crate) locks_by_end: OrdSet<(u64, LockKey)>,
-    pub(crate) operations_by_parent: OrdSet<(OperationId, OperationId)>,
-    /// Who waits for a worker, and who has one.
-    pub(crate) queues: OrdMap<Class, Queue>,
-    pub(crate) operations_by_host: OrdSet<(HostId, OperationId)>,
-    /// What projects use.
-    pub(crate) usage: OrdMap<Name, Usage>,
+    tables: Tables,
+    pub(crate) indexes: Indexes,
 }
 
 impl Default for State {
@@ -189,30 +83,6 @@ impl Default for State {
             protocol_version: PROTOCOL_OLDEST,
             protocol_since: 0,
             cluster: None,
-            projects: Table::new(),
-            vms: Table::new(),
-            instances: Table::new(),
-            hosts: Table::new(),
-            images: Table::new(),
-            operations: Table::new(),
-            locks: Table::new(),
-            settings: Table::new(),
-            migration_policies: Table::new(),
-            alert_rules: Table::new(),
-            alerts: Table::new(),
-            silences: Table::new(),
-            nodes: Table::new(),
-            tokens: Table::new(),
-            credentials: Table::new(),
-            sessions: Table::new(),
-            issuers: Table::new(),
-            members: Table::new(),
-            data_keys: Table::new(),
-            providers: Table::new(),
-            regions: Table::new(),
-            volumes: Table::new(),
-            snapshots: Table::new(),
-            currencies: Table::new(),
             leases: OrdMap::new(),
             grown: OrdMap::new(),
             conditions: OrdMap::new(),
@@ -223,37 +93,22 @@ impl Default for State {
             untold: OrdSet::new(),
             requests: Requests::default(),
             events: Ring::default(),
-            vm_names: OrdMap::new(),
-            vms_by_image: OrdSet::new(),
-            unplaced: OrdSet::new(),
-            vm_labels: LabelIndex::default(),
-            deleting_in_pools: OrdSet::new(),
-            macs: OrdSet::new(),
-            clones: OrdSet::new(),
-            volume_names: OrdMap::new(),
-            volumes_by_vm: OrdSet::new(),
-            pooled: OrdMap::new(),
-            file_work: FileWork::default(),
-            snapshot_counts: OrdMap::new(),
-            snapshots_by_end: OrdSet::new(),
-            instances_by_vm: OrdMap::new(),
-            spares_by_vm: OrdMap::new(),
-            instances_by_host: OrdSet::new(),
-            used: OrdMap::new(),
-            movable: OrdMap::new(),
-            host_names: OrdMap::new(),
-            image_names: OrdMap::new(),
-            provider_names: OrdMap::new(),
-            rented: OrdMap::new(),
-            operations_open: OrdSet::new(),
-            operations_ended: OrdSet::new(),
-            operations_stuck: OrdSet::new(),
-            locks_by_end: OrdSet::new(),
-            operations_by_parent: OrdSet::new(),
-            queues: OrdMap::new(),
-            operations_by_host: OrdSet::new(),
-            usage: OrdMap::new(),
+            tables: Tables::default(),
+            indexes: Indexes::default(),
         }
+    }
+}
+
+impl Deref for State {
+    type Target = Tables;
+    fn deref(&self) -> &Tables {
+        &self.tables
+    }
+}
+
+impl DerefMut for State {
+    fn deref_mut(&mut self) -> &mut Tables {
+        &mut self.tables
     }
 }
 
@@ -272,17 +127,8 @@ impl State {
         let State {
             epoch, index, now_ms, chain, mark, protocol_version, protocol_since, cluster, leases,
             grown, conditions, canaries, voters, alerts_look_ms, trends, untold, requests, events,
-            // Tables: every noun's rows are records of their own.
-            projects: _, vms: _, instances: _, hosts: _, images: _, operations: _, locks: _,
-            settings: _, migration_policies: _, alert_rules: _, alerts: _, silences: _, nodes: _,
-tokens: _, credentials: _, data_keys: _, providers: _, regions: _, volumes: _, snapshots: _, sessions: _, currencies: _, issuers: _, members: _,
-            // Indexes: they are made again from the rows.
-            vm_names: _, vms_by_image: _, unplaced: _, vm_labels: _, deleting_in_pools: _, macs: _, clones: _,
-            volume_names: _, volumes_by_vm: _, pooled: _, file_work: _, snapshot_counts: _, snapshots_by_end: _, instances_by_vm: _,
-            spares_by_vm: _, instances_by_host: _, used: _, movable: _, host_names: _,
-            image_names: _, provider_names: _, rented: _, operations_open: _, operations_ended: _, operations_stuck: _,
-            locks_by_end: _, operations_by_parent: _, queues: _, operations_by_host: _,
-            usage: _,
+            // Rows are records of their own, and indexes are rebuilt from them.
+            tables: _, indexes: _,
         } = self;
         Meta {
             epoch: *epoch,
@@ -304,37 +150,6 @@ tokens: _, credentials: _, data_keys: _, providers: _, regions: _, volumes: _, s
             requests_floor: requests.floor(),
             events_floor: events.floor(),
         }
-    }
-
-    /// The VMs of one project, by name.
-    pub fn vms_in(&self, project: &Name) -> impl Iterator<Item = &Arc<Vm>> {
-        self.vms_from(project, None)
-    }
-
-    /// Those of them whose names are `first` or come after it; all without one.
-    pub fn vms_from(&self, project: &Name, first: Option<Name>) -> impl Iterator<Item = &Arc<Vm>> {
-        let from = (project.clone(), first.unwrap_or_else(Name::first));
-        self.vm_names
-            .range(from..)
-            .take_while(move |((of, _), _)| of == project)
-            .filter_map(|(_, id)| self.vms.get(id))
-    }
-
-    /// The VMs that no host has, oldest id first.
-    pub fn unplaced(&self) -> impl Iterator<Item = &Arc<Vm>> {
-        self.unplaced.iter().filter_map(|id| self.vms.get(id))
-    }
-
-    /// How many operations are unfinished.
-    #[must_use]
-    pub fn open_operations(&self) -> usize {
-        self.operations_open.len()
-    }
-
-    /// How many operations need a person.
-    #[must_use]
-    pub fn stuck_operations(&self) -> usize {
-        self.operations_stuck.len()
     }
 
     /// Moves on to an entry that changes nothing here: a new leader's blank, a membership change.

@@ -1,4 +1,8 @@
-//! What all nouns have in common: a key, a place in [`State`] and a revision.
+//! The traits and types that all resources share.
+
+mod key;
+
+pub use key::RowId;
 
 use std::sync::Arc;
 
@@ -6,7 +10,7 @@ use imbl::{OrdMap, OrdSet};
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    Revision, State, event::RowKey, follow::Looks, name::Name, noun::Noun, state::RecordError,
+    State, event::RowKey, follow::Looks, name::Name, resource::Registered, state::RecordError,
 };
 
 /// A persistent, ordered map of one noun. Cloning it costs a fraction of a microsecond, which gives
@@ -17,7 +21,7 @@ pub type Table<R> = OrdMap<<R as Resource>::Key, Arc<R>>;
 /// cannot drift from the rows.
 pub trait Resource: Clone + Sized + 'static {
     /// What identifies a row.
-    type Key: Ord + Clone;
+    type Key: RowId;
     /// The noun's word in answers and events.
     const KIND: &'static str;
     /// Whether a project cannot be deleted while it has such rows.
@@ -25,22 +29,24 @@ pub trait Resource: Clone + Sized + 'static {
 
     /// The row's key.
     fn key(&self) -> Self::Key;
-    /// Notes the entry that changed the row last.
-    fn set_revision(&mut self, revision: Revision);
+    /// The name that events show; empty if the row has none.
+    fn name(&self) -> &str;
     /// Its project; none when it belongs to the cluster, or to another row that says it.
     fn project(&self) -> Option<&Name>;
     /// Bytes of its texts of any length: what an event weighs in memory is reckoned from it.
     fn text_bytes(&self) -> usize;
-    /// The noun's table.
-    fn table(state: &State) -> &Table<Self>;
-    /// The noun's table, for the draft alone.
-    fn table_mut(state: &mut State) -> &mut Table<Self>;
     /// The rows of `project`, which keep it from being deleted. A noun that may have very many answers by an index.
-    fn left_in<'a>(state: &'a State, project: &'a Name) -> impl Iterator<Item = &'a Arc<Self>> {
+    fn left_in<'a>(state: &'a State, project: &'a Name) -> impl Iterator<Item = &'a Arc<Self>>
+    where
+        Self: Registered,
+    {
         Self::table(state).values().filter(move |row| row.project() == Some(project))
     }
     /// The number of rows in `project`.
-    fn count_in(state: &State, project: &Name) -> usize {
+    fn count_in(state: &State, project: &Name) -> usize
+    where
+        Self: Registered,
+    {
         Self::left_in(state, project).count()
     }
     /// What whoever wants to delete `project` is told: it has `count` such rows, and this is the first.
@@ -87,6 +93,10 @@ pub(crate) trait AnyRow {
     fn kind(&self) -> &'static str;
     /// Which row it is.
     fn key(&self) -> RowKey;
+    /// See [`RowId::text`].
+    fn id_text(&self) -> String;
+    /// The row's name; for a removed row, the name in its key.
+    fn name(&self) -> Option<&str>;
     /// Whether it was removed.
     fn is_delete(&self) -> bool;
     /// See [`Resource::project`]; none of a row that was removed.
@@ -97,7 +107,7 @@ pub(crate) trait AnyRow {
     fn load(&self, state: &mut State) -> Result<(), RecordError>;
 }
 
-impl<R: Noun> AnyRow for Row<R> {
+impl<R: Registered> AnyRow for Row<R> {
     fn kind(&self) -> &'static str {
         R::KIND
     }
@@ -106,6 +116,20 @@ impl<R: Noun> AnyRow for Row<R> {
         match self {
             Row::Put(row) => R::row_key(row.key()),
             Row::Delete(key) => R::row_key(key.clone()),
+        }
+    }
+
+    fn id_text(&self) -> String {
+        match self {
+            Row::Put(row) => row.key().text(),
+            Row::Delete(key) => key.text(),
+        }
+    }
+
+    fn name(&self) -> Option<&str> {
+        match self {
+            Row::Put(row) => Some(row.name()),
+            Row::Delete(key) => key.name(),
         }
     }
 

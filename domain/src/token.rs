@@ -4,14 +4,12 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     Draft, Revision, State,
-    cluster::PROTOCOL_OLDEST,
     id::{Digest, NodeId, TokenId},
     limit,
     name::Name,
-    noun::NounCommand,
-    principal::{Access, Role},
     rejected::{Reason, Rejected},
-    table::{Resource, Table},
+    resource::{Facts, ResourceCommand},
+    table::Resource,
 };
 
 /// A join token. Only the hash of its secret is kept.
@@ -63,8 +61,8 @@ impl Resource for JoinToken {
     fn key(&self) -> TokenId {
         self.id
     }
-    fn set_revision(&mut self, revision: Revision) {
-        self.revision = revision;
+    fn name(&self) -> &str {
+        self.node.as_ref().map_or("", Name::as_str)
     }
     fn project(&self) -> Option<&Name> {
         None
@@ -72,28 +70,14 @@ impl Resource for JoinToken {
     fn text_bytes(&self) -> usize {
         0
     }
-    fn table(state: &State) -> &Table<JoinToken> {
-        &state.tokens
-    }
-    fn table_mut(state: &mut State) -> &mut Table<JoinToken> {
-        &mut state.tokens
-    }
 }
 
-impl NounCommand for TokenCommand {
-    fn access(&self) -> Access {
-        Access::Role(Role::Admin)
-    }
-
-    fn is_growth(&self) -> bool {
+impl ResourceCommand for TokenCommand {
+    fn facts(&self) -> Facts {
         match self {
-            TokenCommand::Create { .. } => true,
-            TokenCommand::Revoke { .. } => false,
+            TokenCommand::Create { .. } => Facts::ADMIN.grows(),
+            TokenCommand::Revoke { .. } => Facts::ADMIN,
         }
-    }
-
-    fn protocol(&self) -> u32 {
-        PROTOCOL_OLDEST
     }
 
     fn decide(self, draft: &mut Draft) -> Result<(), Rejected> {

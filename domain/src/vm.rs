@@ -76,7 +76,7 @@ use crate::{
     image,
     name::Name,
     pool as pools, project,
-    table::{Resource, Table, shift},
+    table::{Resource, shift},
     volume::Copies,
 };
 
@@ -231,20 +231,14 @@ impl Resource for Vm {
     fn key(&self) -> VmId {
         self.id
     }
-    fn set_revision(&mut self, revision: Revision) {
-        self.revision = revision;
+    fn name(&self) -> &str {
+        self.name.as_str()
     }
     fn project(&self) -> Option<&Name> {
         Some(&self.project)
     }
     fn text_bytes(&self) -> usize {
         self.spec.text_bytes()
-    }
-    fn table(state: &State) -> &Table<Vm> {
-        &state.vms
-    }
-    fn table_mut(state: &mut State) -> &mut Table<Vm> {
-        &mut state.vms
     }
     fn left_in<'a>(state: &'a State, project: &'a Name) -> impl Iterator<Item = &'a Arc<Vm>> {
         state.vms_in(project)
@@ -267,45 +261,65 @@ impl Resource for Vm {
         if old.map(name) != new.map(name) {
             let key = |vm: &Vm| (vm.project.clone(), vm.name.clone());
             if let Some(old) = old {
-                state.vm_names.remove(&key(old));
+                state.indexes.vm_names.remove(&key(old));
             }
             if let Some(new) = new {
-                state.vm_names.insert(key(new), new.id);
+                state.indexes.vm_names.insert(key(new), new.id);
             }
         }
         project::vm_changed(state, old, new);
-        pools::vm_changed(&mut state.pooled, old, new);
+        pools::vm_changed(&mut state.indexes.pooled, old, new);
         let image = |vm: &Vm| (vm.image, vm.id);
-        shift(&mut state.vms_by_image, old.map(image), new.map(image));
+        shift(&mut state.indexes.vms_by_image, old.map(image), new.map(image));
         if old.map(|vm| &vm.macs) != new.map(|vm| &vm.macs) {
             let macs = |vm: &Vm| vm.macs.iter().map(|mac| (*mac, vm.id)).collect::<Vec<_>>();
             for mac in old.map(macs).unwrap_or_default() {
-                state.macs.remove(&mac);
+                state.indexes.macs.remove(&mac);
             }
-            state.macs.extend(new.map(macs).into_iter().flatten());
+            state.indexes.macs.extend(new.map(macs).into_iter().flatten());
         }
         let clones =
             |vm: &Vm| vm.origin.filter(|_| !vm.cloned).map(|origin| (origin.vm, origin.to, vm.id));
-        shift(&mut state.clones, old.and_then(clones), new.and_then(clones));
-        state.file_work.update(old.map(Vm::file_work), new.map(Vm::file_work));
+        shift(&mut state.indexes.clones, old.and_then(clones), new.and_then(clones));
+        state.indexes.file_work.update(old.map(Vm::file_work), new.map(Vm::file_work));
         let clears = |vm: &Vm| (vm.deleting && vm.pool.is_some()).then_some(vm.id);
-        shift(&mut state.deleting_in_pools, old.and_then(clears), new.and_then(clears));
-        state.vm_labels.update(old, new);
+        shift(&mut state.indexes.deleting_in_pools, old.and_then(clears), new.and_then(clears));
+        state.indexes.vm_labels.update(old, new);
         // Whether it has an instance is for instances to note.
         if old.map(|vm| vm.deleting) == new.map(|vm| vm.deleting) {
             return;
         }
         let unplaced = new.filter(|vm| state.instance_of(vm.id).is_none() && !vm.deleting);
         let unplaced = unplaced.map(|vm| vm.id);
-        let was = old.or(new).map(|vm| vm.id).filter(|id| state.unplaced.contains(id));
-        shift(&mut state.unplaced, was, unplaced);
+        let was = old.or(new).map(|vm| vm.id).filter(|id| state.indexes.unplaced.contains(id));
+        shift(&mut state.indexes.unplaced, was, unplaced);
     }
 }
 
 impl State {
+    /// The VMs of one project, by name.
+    pub fn vms_in(&self, project: &Name) -> impl Iterator<Item = &Arc<Vm>> {
+        self.vms_from(project, None)
+    }
+
+    /// Those of them whose names are `first` or come after it; all without one.
+    pub fn vms_from(&self, project: &Name, first: Option<Name>) -> impl Iterator<Item = &Arc<Vm>> {
+        let from = (project.clone(), first.unwrap_or_else(Name::first));
+        self.indexes
+            .vm_names
+            .range(from..)
+            .take_while(move |((of, _), _)| of == project)
+            .filter_map(|(_, id)| self.vms.get(id))
+    }
+
+    /// The VMs that no host has, oldest id first.
+    pub fn unplaced(&self) -> impl Iterator<Item = &Arc<Vm>> {
+        self.indexes.unplaced.iter().filter_map(|id| self.vms.get(id))
+    }
+
     /// The VM called `name` in `project`.
     #[must_use]
     pub fn vm_named(&self, project: &Name, name: &Name) -> Option<&Arc<Vm>> {
-        self.vms.get(self.vm_names.get(&(project.clone(), name.clone()))?)
+        self.vms.get(self.indexes.vm_names.get(&(project.clone(), name.clone()))?)
     }
 }

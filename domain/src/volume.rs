@@ -37,7 +37,7 @@ use crate::{
     instance,
     name::Name,
     pool, project,
-    table::{Resource, Table, shift},
+    table::{Resource, shift},
     vm::{Layer, Plugged},
 };
 
@@ -154,20 +154,14 @@ impl Resource for Volume {
     fn key(&self) -> VolumeId {
         self.id
     }
-    fn set_revision(&mut self, revision: Revision) {
-        self.revision = revision;
+    fn name(&self) -> &str {
+        self.name.as_str()
     }
     fn project(&self) -> Option<&Name> {
         (!self.project_deleted).then_some(&self.project)
     }
     fn text_bytes(&self) -> usize {
         0
-    }
-    fn table(state: &State) -> &Table<Volume> {
-        &state.volumes
-    }
-    fn table_mut(state: &mut State) -> &mut Table<Volume> {
-        &mut state.volumes
     }
     fn left_in<'a>(state: &'a State, project: &'a Name) -> impl Iterator<Item = &'a Arc<Volume>> {
         state.volumes_in(project)
@@ -180,15 +174,19 @@ impl Resource for Volume {
         };
         let (was, is) = (old.and_then(name), new.and_then(name));
         if was != is {
-            was.map(|(key, _)| state.volume_names.remove(&key));
-            is.map(|(key, id)| state.volume_names.insert(key, id));
+            was.map(|(key, _)| state.indexes.volume_names.remove(&key));
+            is.map(|(key, id)| state.indexes.volume_names.insert(key, id));
         }
         let vm = |row: &Volume| row.attached.map(|attached| (attached.vm, row.id));
-        shift(&mut state.volumes_by_vm, old.and_then(vm), new.and_then(vm));
-        state.file_work.update(old.map(Volume::file_work), new.map(Volume::file_work));
-        instance::tally(&mut state.used, old.and_then(Volume::takes), new.and_then(Volume::takes));
+        shift(&mut state.indexes.volumes_by_vm, old.and_then(vm), new.and_then(vm));
+        state.indexes.file_work.update(old.map(Volume::file_work), new.map(Volume::file_work));
+        instance::tally(
+            &mut state.indexes.used,
+            old.and_then(Volume::takes),
+            new.and_then(Volume::takes),
+        );
         project::volume_changed(state, old, new);
-        pool::volume_changed(&mut state.pooled, old, new);
+        pool::volume_changed(&mut state.indexes.pooled, old, new);
     }
 }
 
@@ -196,7 +194,7 @@ impl State {
     /// The volume called `name` in `project`.
     #[must_use]
     pub fn volume_named(&self, project: &Name, name: &Name) -> Option<&Arc<Volume>> {
-        self.volumes.get(self.volume_names.get(&(project.clone(), name.clone()))?)
+        self.volumes.get(self.indexes.volume_names.get(&(project.clone(), name.clone()))?)
     }
 
     /// The volumes of a project, by name.
@@ -207,7 +205,8 @@ impl State {
     /// Those of them whose names are `first` or come after it.
     pub fn volumes_from(&self, project: &Name, first: Name) -> impl Iterator<Item = &Arc<Volume>> {
         let from = (project.clone(), first);
-        let found = self.volume_names.range(from..).take_while(move |((of, _), _)| of == project);
+        let found =
+            self.indexes.volume_names.range(from..).take_while(move |((of, _), _)| of == project);
         found.filter_map(|(_, id)| self.volumes.get(id))
     }
 
@@ -216,7 +215,7 @@ impl State {
         use newtype_uuid::GenericUuid;
         let from = (vm, VolumeId::from_untyped_uuid(uuid::Uuid::nil()));
         let upto = (vm, VolumeId::from_untyped_uuid(uuid::Uuid::max()));
-        self.volumes_by_vm.range(from..=upto).filter_map(|(_, id)| self.volumes.get(id))
+        self.indexes.volumes_by_vm.range(from..=upto).filter_map(|(_, id)| self.volumes.get(id))
     }
 
     /// Whether a volume is being detached from `vm`.

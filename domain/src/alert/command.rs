@@ -6,14 +6,12 @@ use serde::{Deserialize, Serialize};
 
 use super::{AlertKey, AlertState, Rule, Silence, decide};
 use crate::{
-    Draft,
-    cluster::PROTOCOL_OLDEST,
+    Draft, Feature,
     id::{NodeId, OperationId},
     label,
     name::Name,
-    noun::NounCommand,
-    principal::{Access, Role},
     rejected::Rejected,
+    resource::{Facts, ResourceCommand},
 };
 
 /// What may be asked of alerts, their rules and silences.
@@ -67,46 +65,22 @@ pub enum AlertCommand {
     },
 }
 
-impl NounCommand for AlertCommand {
-    fn access(&self) -> Access {
+impl ResourceCommand for AlertCommand {
+    fn facts(&self) -> Facts {
         match self {
-            AlertCommand::Notify { .. }
-            | AlertCommand::Notified { .. }
-            | AlertCommand::Voters { .. } => Access::Node,
-            AlertCommand::SetRule(_) | AlertCommand::DeleteRule { .. } => Access::Role(Role::Admin),
+            AlertCommand::SetRule(rule) => Facts::ADMIN
+                .grows()
+                .needs(label::feature(rule.labels.keys()))
+                .needs(rule.signal.feature()),
+            AlertCommand::DeleteRule { .. } => Facts::ADMIN,
             AlertCommand::Acknowledge { .. }
             | AlertCommand::SetSilence(_)
-            | AlertCommand::DeleteSilence { .. } => Access::Role(Role::Operator),
-        }
-    }
-
-    fn is_growth(&self) -> bool {
-        // Alerts of a full disk must be told.
-        match self {
-            AlertCommand::SetRule(_) => true,
-            AlertCommand::DeleteRule { .. }
-            | AlertCommand::Acknowledge { .. }
-            | AlertCommand::SetSilence(_)
-            | AlertCommand::DeleteSilence { .. }
-            | AlertCommand::Notify { .. }
-            | AlertCommand::Notified { .. }
-            | AlertCommand::Voters { .. } => false,
-        }
-    }
-
-    fn protocol(&self) -> u32 {
-        match self {
-            AlertCommand::SetRule(rule) => {
-                label::protocol(rule.labels.keys()).max(rule.signal.protocol())
+            | AlertCommand::DeleteSilence { .. } => Facts::OPERATOR,
+            // No growth: alerts about a full disk must be sent.
+            AlertCommand::Notify { .. } | AlertCommand::Notified { .. } => Facts::NODE,
+            AlertCommand::Voters { needed, .. } => {
+                Facts::NODE.needs_if(!needed.is_empty(), Feature::NeededVoters)
             }
-            AlertCommand::Voters { needed, .. } if !needed.is_empty() => 5,
-            AlertCommand::Voters { .. }
-            | AlertCommand::DeleteRule { .. }
-            | AlertCommand::Acknowledge { .. }
-            | AlertCommand::SetSilence(_)
-            | AlertCommand::DeleteSilence { .. }
-            | AlertCommand::Notify { .. }
-            | AlertCommand::Notified { .. } => PROTOCOL_OLDEST,
         }
     }
 

@@ -11,7 +11,7 @@ use crate::{
     limit,
     name::Name,
     rejected::{Rejected, Violation},
-    table::{Resource, Table},
+    table::Resource,
 };
 
 /// A rule.
@@ -93,8 +93,8 @@ impl Resource for Rule {
     fn key(&self) -> Name {
         self.name.clone()
     }
-    fn set_revision(&mut self, revision: Revision) {
-        self.revision = revision;
+    fn name(&self) -> &str {
+        self.name.as_str()
     }
     fn project(&self) -> Option<&Name> {
         self.project.as_ref()
@@ -102,12 +102,6 @@ impl Resource for Rule {
     fn text_bytes(&self) -> usize {
         let labels = self.labels.iter().map(|(label, value)| label.as_str().len() + value.len());
         self.summary.len() + labels.sum::<usize>()
-    }
-    fn table(state: &State) -> &Table<Rule> {
-        &state.alert_rules
-    }
-    fn table_mut(state: &mut State) -> &mut Table<Rule> {
-        &mut state.alert_rules
     }
     fn why_kept(&self, project: &Name, _: usize) -> String {
         format!("alert rule {} applies to project {project}; delete the rule first", self.name)
@@ -267,7 +261,7 @@ impl Rule {
             ),
         ]
         .into_iter()
-        .filter(move |(_, signal, ..)| signal.protocol() <= protocol)
+        .filter(move |(_, signal, ..)| signal.feature().is_none_or(|it| it.protocol() <= protocol))
         .map(|(name, signal, test, for_ms, severity, summary)| Rule {
             name: Name::new(name).expect("the literal is a name"),
             signal,

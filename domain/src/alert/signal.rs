@@ -6,8 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{Rule, Subject};
 use crate::{
-    State,
-    cluster::PROTOCOL_OLDEST,
+    Feature, State,
     host::{Host, Room, Schedule},
     label::Labels,
     name::Name,
@@ -200,8 +199,8 @@ impl Signal {
         }
     }
 
-    /// The oldest protocol that knows it.
-    pub(super) const fn protocol(self) -> u32 {
+    /// The feature that brought the signal, unless every protocol has it.
+    pub(super) const fn feature(self) -> Option<Feature> {
         match self {
             Signal::VmDown
             | Signal::VmRunning
@@ -214,13 +213,13 @@ impl Signal {
             | Signal::SyncMs
             | Signal::CertificateDays
             | Signal::ClockSkewMs
-            | Signal::CanaryFailures => PROTOCOL_OLDEST,
+            | Signal::CanaryFailures => None,
             Signal::ProviderRefused
             | Signal::ProviderOnHold
             | Signal::ZoneUnattended
             | Signal::PoolUsedPercent
             | Signal::HostDiskUsedPercent
-            | Signal::EmergencyAccess => 5,
+            | Signal::EmergencyAccess => Some(Feature::MoreSignals),
         }
     }
 

@@ -8,7 +8,7 @@ use crate::{
     name::Name,
     principal::Principal,
     rejected::{Rejected, Violation},
-    table::{Resource, Table},
+    table::Resource,
 };
 
 /// A silence.
@@ -45,20 +45,14 @@ impl Resource for Silence {
     fn key(&self) -> Name {
         self.name.clone()
     }
-    fn set_revision(&mut self, revision: Revision) {
-        self.revision = revision;
+    fn name(&self) -> &str {
+        self.name.as_str()
     }
     fn project(&self) -> Option<&Name> {
         self.project.as_ref()
     }
     fn text_bytes(&self) -> usize {
         self.reason.len()
-    }
-    fn table(state: &State) -> &Table<Silence> {
-        &state.silences
-    }
-    fn table_mut(state: &mut State) -> &mut Table<Silence> {
-        &mut state.silences
     }
 }
 

@@ -219,8 +219,8 @@ impl<'a> History<'a> {
         if let Some(operation) = migration {
             state.operations.insert(operation.id, operation.clone());
         }
-        state.instances_by_vm.remove(&id);
-        state.spares_by_vm.remove(&id);
+        state.indexes.instances_by_vm.remove(&id);
+        state.indexes.spares_by_vm.remove(&id);
         let mut is_known = self.complete.contains(&id);
         for instance in self.existing(self.instances_by_vm.get(&id), revision) {
             state.instances.insert(instance.id, instance.clone());
@@ -229,11 +229,11 @@ impl<'a> History<'a> {
                 state.hosts.insert(host.id, host.clone());
             }
             if instance.role == Role::Active {
-                state.instances_by_vm.insert(id, instance.id);
+                state.indexes.instances_by_vm.insert(id, instance.id);
                 is_known =
                     instance.revision <= revision && host.is_some_and(|host| host.covers(revision));
             } else {
-                state.spares_by_vm.insert(id, instance.id);
+                state.indexes.spares_by_vm.insert(id, instance.id);
             }
         }
         let has_row = versions.covers(revision);
@@ -248,13 +248,13 @@ impl<'a> History<'a> {
     /// Sets back which instances are on a host, and what they take of it.
     fn restore_usage(&self, state: &mut State, host: HostId, revision: Revision) {
         for instance in self.state.instances_on(host) {
-            state.instances_by_host.remove(&(host, instance.id));
-            tally(&mut state.used, Some((host, instance.booked)), None);
+            state.indexes.instances_by_host.remove(&(host, instance.id));
+            tally(&mut state.indexes.used, Some((host, instance.booked)), None);
         }
         for instance in self.existing(self.instances_by_host.get(&host), revision) {
             state.instances.insert(instance.id, instance.clone());
-            state.instances_by_host.insert((host, instance.id));
-            tally(&mut state.used, None, Some((host, instance.booked)));
+            state.indexes.instances_by_host.insert((host, instance.id));
+            tally(&mut state.indexes.used, None, Some((host, instance.booked)));
         }
     }
 }

@@ -6,14 +6,12 @@ use serde::{Deserialize, Serialize};
 
 use super::{Capability, Capacity, Fencing, Schedule, Space, decide};
 use crate::{
-    Draft, Fence,
-    cluster::PROTOCOL_OLDEST,
+    Draft, Feature, Fence,
     id::{BootId, HostId, OperationId, PoolId, VmId},
     label::{self, LabelKey},
     name::Name,
-    noun::NounCommand,
-    principal::{Access, Role},
     rejected::Rejected,
+    resource::{Facts, ResourceCommand},
     vm::Cpus,
 };
 
@@ -132,46 +130,24 @@ pub enum HostCommand {
     },
 }
 
-impl NounCommand for HostCommand {
-    fn access(&self) -> Access {
+impl ResourceCommand for HostCommand {
+    fn facts(&self) -> Facts {
         match self {
             HostCommand::Grant(_)
             | HostCommand::Renew(_)
-            | HostCommand::Away { .. }
             | HostCommand::Pools { .. }
-            | HostCommand::Space { .. }
-            | HostCommand::Cpus { .. }
-            | HostCommand::Capabilities { .. }
             | HostCommand::Fencing { .. }
-            | HostCommand::PoweredOff { .. } => Access::Node,
+            | HostCommand::PoweredOff { .. } => Facts::NODE,
+            HostCommand::Away { .. } => Facts::NODE.needs(Feature::Absences),
+            HostCommand::Space { .. } => Facts::NODE.needs(Feature::DiskSpace),
+            HostCommand::Cpus { .. } | HostCommand::Capabilities { .. } => {
+                Facts::NODE.needs(Feature::Capabilities)
+            }
+            HostCommand::Label { labels, .. } => Facts::ADMIN.needs(label::feature(labels.keys())),
             HostCommand::Schedule { .. }
             | HostCommand::Restore { .. }
-            | HostCommand::Label { .. }
             | HostCommand::ConfirmDead { .. }
-            | HostCommand::Remove { .. } => Access::Role(Role::Admin),
-        }
-    }
-
-    fn is_growth(&self) -> bool {
-        false
-    }
-
-    fn protocol(&self) -> u32 {
-        match self {
-            HostCommand::Label { labels, .. } => label::protocol(labels.keys()),
-            HostCommand::Space { .. }
-            | HostCommand::Cpus { .. }
-            | HostCommand::Capabilities { .. }
-            | HostCommand::Away { .. } => 5,
-            HostCommand::Grant(_)
-            | HostCommand::Renew(_)
-            | HostCommand::Schedule { .. }
-            | HostCommand::Restore { .. }
-            | HostCommand::Pools { .. }
-            | HostCommand::Fencing { .. }
-            | HostCommand::PoweredOff { .. }
-            | HostCommand::ConfirmDead { .. }
-            | HostCommand::Remove { .. } => PROTOCOL_OLDEST,
+            | HostCommand::Remove { .. } => Facts::ADMIN,
         }
     }
 

@@ -4,13 +4,11 @@ use serde::{Deserialize, Serialize};
 
 use super::{File, Image, decide, is_zero};
 use crate::{
-    Draft, State,
-    cluster::PROTOCOL_OLDEST,
+    Draft, Feature, State,
     id::{ImageId, NodeId},
     name::Name,
-    noun::NounCommand,
-    principal::{Access, Role},
     rejected::Rejected,
+    resource::{Facts, ResourceCommand},
     scope::About,
     table::Resource,
 };
@@ -57,13 +55,16 @@ pub enum ImageCommand {
     },
 }
 
-impl NounCommand for ImageCommand {
-    fn access(&self) -> Access {
+impl ResourceCommand for ImageCommand {
+    fn facts(&self) -> Facts {
         match self {
-            ImageCommand::Held { .. } | ImageCommand::Measured { .. } => Access::Node,
-            ImageCommand::Create { .. } | ImageCommand::Delete { .. } => {
-                Access::Role(Role::Operator)
-            }
+            ImageCommand::Create { disk_mib, project, .. } => Facts::OPERATOR
+                .grows()
+                .needs_if(*disk_mib > 0, Feature::ImageSizes)
+                .needs_if(project.is_some(), Feature::Tenants),
+            ImageCommand::Delete { .. } => Facts::OPERATOR,
+            ImageCommand::Held { .. } => Facts::NODE,
+            ImageCommand::Measured { .. } => Facts::NODE.needs(Feature::ImageSizes),
         }
     }
 
@@ -78,26 +79,6 @@ impl NounCommand for ImageCommand {
             ImageCommand::Create { project: None, .. }
             | ImageCommand::Held { .. }
             | ImageCommand::Measured { .. } => About::Cluster,
-        }
-    }
-
-    fn is_growth(&self) -> bool {
-        match self {
-            ImageCommand::Create { .. } => true,
-            ImageCommand::Held { .. }
-            | ImageCommand::Measured { .. }
-            | ImageCommand::Delete { .. } => false,
-        }
-    }
-
-    fn protocol(&self) -> u32 {
-        match self {
-            ImageCommand::Create { disk_mib: 1.., .. }
-            | ImageCommand::Create { project: Some(_), .. }
-            | ImageCommand::Measured { .. } => 5,
-            ImageCommand::Create { disk_mib: 0, project: None, .. }
-            | ImageCommand::Held { .. }
-            | ImageCommand::Delete { .. } => PROTOCOL_OLDEST,
         }
     }
 

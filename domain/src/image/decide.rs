@@ -35,7 +35,7 @@ fn create(draft: &mut Draft, image: Image) -> Result<(), Rejected> {
     {
         return Err(Rejected::not_found(Project::KIND, project));
     }
-    if state.image_names.contains_key(&(image.project.clone(), image.name.clone())) {
+    if state.indexes.image_names.contains_key(&(image.project.clone(), image.name.clone())) {
         let message = format!("image {} exists already; choose another name", image.name);
         return Err(Rejected::new(Reason::NameTaken, message));
     }

@@ -30,7 +30,7 @@ impl State {
     pub(super) fn vms_of(&self, image: ImageId) -> impl Iterator<Item = VmId> {
         let from = (image, VmId::from_untyped_uuid(uuid::Uuid::nil()));
         let upto = (image, VmId::from_untyped_uuid(uuid::Uuid::max()));
-        self.vms_by_image.range(from..=upto).map(|(_, vm)| *vm)
+        self.indexes.vms_by_image.range(from..=upto).map(|(_, vm)| *vm)
     }
 }
 

@@ -4,12 +4,10 @@ use serde::{Deserialize, Serialize};
 
 use super::{Found, Place, Reached, Report, decide};
 use crate::{
-    Draft,
-    cluster::PROTOCOL_OLDEST,
+    Draft, Feature,
     id::{OperationId, VmId},
-    noun::NounCommand,
-    principal::Access,
     rejected::Rejected,
+    resource::{Facts, ResourceCommand},
 };
 
 /// What may be asked of, and told about, instances.
@@ -32,32 +30,24 @@ pub enum InstanceCommand {
     Found(Vec<Found>),
 }
 
-impl NounCommand for InstanceCommand {
-    fn access(&self) -> Access {
-        Access::Node
-    }
-
-    fn is_growth(&self) -> bool {
-        false
-    }
-
-    fn protocol(&self) -> u32 {
-        let is_newer = |report: &Report| {
-            report.changes > 0
-                || report.taken_back.is_some()
-                || report.failure.as_ref().is_some_and(|failure| failure.refused)
+impl ResourceCommand for InstanceCommand {
+    fn facts(&self) -> Facts {
+        let with_report = |facts: Facts, report: &Report| {
+            let is_refused = report.failure.as_ref().is_some_and(|failure| failure.refused);
+            facts
+                .needs_if(report.changes > 0, Feature::DiskChanges)
+                .needs_if(report.taken_back.is_some() || is_refused, Feature::Renting)
+                .needs_if(report.machine.is_some(), Feature::MachineRecords)
+                .needs_if(report.shortage.is_some(), Feature::Shortages)
         };
-        let needs_6 = |report: &Report| report.machine.is_some() || report.shortage.is_some();
         match self {
-            InstanceCommand::Found(_) => 6,
-            InstanceCommand::Report(rows) if rows.iter().any(needs_6) => 6,
-            InstanceCommand::Reached(_) => 5,
-            InstanceCommand::Report(rows) if rows.iter().any(is_newer) => 5,
             InstanceCommand::Place(_)
-            | InstanceCommand::Report(_)
             | InstanceCommand::Reserve(_)
             | InstanceCommand::Evacuate(_)
-            | InstanceCommand::Relocate(_) => PROTOCOL_OLDEST,
+            | InstanceCommand::Relocate(_) => Facts::NODE,
+            InstanceCommand::Report(rows) => rows.iter().fold(Facts::NODE, with_report),
+            InstanceCommand::Reached(_) => Facts::NODE.needs(Feature::GuestAddresses),
+            InstanceCommand::Found(_) => Facts::NODE.needs(Feature::Strays),
         }
     }
 

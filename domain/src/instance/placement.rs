@@ -51,8 +51,8 @@ pub(super) fn place(draft: &mut Draft, row: Place) {
 fn put(draft: &mut Draft, row: &Place, vm: &Vm, host: &Host, rental: Option<Arc<Rental>>) {
     let state = draft.state();
     let is_left = |spare: &Arc<Instance>| spare.host == row.host;
-    let taken =
-        state.instances_by_vm.contains_key(&vm.id) || state.spare_of(vm.id).is_some_and(is_left);
+    let taken = state.indexes.instances_by_vm.contains_key(&vm.id)
+        || state.spare_of(vm.id).is_some_and(is_left);
     if taken || state.instances.contains_key(&row.instance) {
         return;
     }

@@ -13,7 +13,8 @@ pub(super) fn check(state: &State) -> Result<(), String> {
 
 /// Names the first part that differs, for the reader of a failed test.
 fn difference(state: &State, again: &State) -> String {
-    let (state, again) = (format!("{state:#?}"), format!("{again:#?}"));
+    let text = |state: &State| format!("{:#?}\n{state:#?}", state.indexes);
+    let (state, again) = (text(state), text(again));
     let same = state.lines().zip(again.lines()).take_while(|(a, b)| a == b).count();
     // The parts of the state are indented once, and what is in them more.
     let name =

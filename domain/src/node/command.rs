@@ -6,13 +6,11 @@ use serde::{Deserialize, Serialize};
 
 use super::{OwnCondition, decide};
 use crate::{
-    Draft,
-    cluster::PROTOCOL_OLDEST,
+    Draft, Feature,
     id::{Digest, NodeId, StoreId},
     name::Name,
-    noun::NounCommand,
-    principal::{Access, Role},
     rejected::Rejected,
+    resource::{Facts, ResourceCommand},
 };
 
 /// What may be asked of nodes.
@@ -72,28 +70,14 @@ pub struct Health {
     pub hosts_not_taken_up: BTreeMap<Name, String>,
 }
 
-impl NounCommand for NodeCommand {
-    fn access(&self) -> Access {
+impl ResourceCommand for NodeCommand {
+    fn facts(&self) -> Facts {
         match self {
-            NodeCommand::Report(_) => Access::Node,
-            NodeCommand::Join(_) => Access::Token,
-            NodeCommand::Remove { .. } => Access::Role(Role::Admin),
-        }
-    }
-
-    fn is_growth(&self) -> bool {
-        match self {
-            NodeCommand::Join(_) => true,
-            NodeCommand::Report(_) | NodeCommand::Remove { .. } => false,
-        }
-    }
-
-    fn protocol(&self) -> u32 {
-        match self {
-            NodeCommand::Report(health) if !health.hosts_not_taken_up.is_empty() => 5,
-            NodeCommand::Report(_) | NodeCommand::Join(_) | NodeCommand::Remove { .. } => {
-                PROTOCOL_OLDEST
+            NodeCommand::Report(health) => {
+                Facts::NODE.needs_if(!health.hosts_not_taken_up.is_empty(), Feature::RefusedHosts)
             }
+            NodeCommand::Join(_) => Facts::TOKEN.grows(),
+            NodeCommand::Remove { .. } => Facts::ADMIN,
         }
     }
 

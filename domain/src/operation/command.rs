@@ -5,11 +5,9 @@ use serde::{Deserialize, Serialize};
 use super::{Class, Operation, decide};
 use crate::{
     Draft, State,
-    cluster::PROTOCOL_OLDEST,
     id::{HostId, OperationId},
-    noun::NounCommand,
-    principal::{Access, Role},
     rejected::Rejected,
+    resource::{Facts, ResourceCommand},
     scope::About,
     table::Resource,
 };
@@ -56,15 +54,15 @@ pub enum OperationCommand {
     },
 }
 
-impl NounCommand for OperationCommand {
-    fn access(&self) -> Access {
+impl ResourceCommand for OperationCommand {
+    fn facts(&self) -> Facts {
         match self {
-            OperationCommand::Probed { .. } => Access::Node,
             OperationCommand::Cancel { .. }
             | OperationCommand::Retry { .. }
             | OperationCommand::Resume { .. }
-            | OperationCommand::Abandon { .. }
-            | OperationCommand::Probe { .. } => Access::Role(Role::Operator),
+            | OperationCommand::Abandon { .. } => Facts::OPERATOR,
+            OperationCommand::Probe { .. } => Facts::OPERATOR.grows(),
+            OperationCommand::Probed { .. } => Facts::NODE,
         }
     }
 
@@ -79,21 +77,6 @@ impl NounCommand for OperationCommand {
             }
             OperationCommand::Probe { .. } | OperationCommand::Probed { .. } => About::Cluster,
         }
-    }
-
-    fn is_growth(&self) -> bool {
-        match self {
-            OperationCommand::Probe { .. } => true,
-            OperationCommand::Cancel { .. }
-            | OperationCommand::Retry { .. }
-            | OperationCommand::Resume { .. }
-            | OperationCommand::Abandon { .. }
-            | OperationCommand::Probed { .. } => false,
-        }
-    }
-
-    fn protocol(&self) -> u32 {
-        PROTOCOL_OLDEST
     }
 
     fn decide(self, draft: &mut Draft) -> Result<(), Rejected> {

@@ -139,7 +139,8 @@ pub(crate) fn withdraw(draft: &mut Draft, vm: VmId, ended: Ended) {
 /// again what is stuck.
 pub(crate) fn vm_gone(draft: &mut Draft, vm: VmId, operation: Option<OperationId>) {
     let from = (Some(vm), OperationId::from_untyped_uuid(uuid::Uuid::nil()));
-    let stuck = draft.state().operations_stuck.range(from..).take_while(|(of, _)| *of == Some(vm));
+    let stuck =
+        draft.state().indexes.operations_stuck.range(from..).take_while(|(of, _)| *of == Some(vm));
     let stuck: Vec<OperationId> = stuck.map(|(_, id)| *id).collect();
     for id in stuck {
         let Some(operation) = draft.state().operations.get(&id).cloned() else { continue };
@@ -165,7 +166,9 @@ pub(crate) fn vm_gone(draft: &mut Draft, vm: VmId, operation: Option<OperationId
 pub(crate) fn expire(draft: &mut Draft) {
     for _ in 0..limit::BATCH_MAX {
         let state = draft.state();
-        let Some((deadline_ms, id)) = state.operations_open.get_min().copied() else { return };
+        let Some((deadline_ms, id)) = state.indexes.operations_open.get_min().copied() else {
+            return;
+        };
         if deadline_ms > state.now_ms {
             return;
         }

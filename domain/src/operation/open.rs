@@ -52,7 +52,7 @@ pub(super) fn open_of(
     let instead_of = vm.and_then(|vm| vm.operation).and_then(|id| state.operations.get(&id));
     draft.room_for(
         "unfinished operations",
-        state.operations_open.len() - usize::from(instead_of.is_some()),
+        state.indexes.operations_open.len() - usize::from(instead_of.is_some()),
         limit::OPERATIONS_OPEN_MAX,
     )?;
     let definition = kind.definition();
@@ -141,7 +141,7 @@ pub(crate) fn add(draft: &mut Draft, operation: Operation) {
 /// still take up goes to the end of the line instead.
 fn trim(draft: &mut Draft) {
     for _ in 0..4 {
-        let ended = &draft.state().operations_ended;
+        let ended = &draft.state().indexes.operations_ended;
         if ended.len() <= limit::OPERATIONS_KEPT_MAX {
             return;
         }

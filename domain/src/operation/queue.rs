@@ -98,9 +98,22 @@ impl Operation {
 }
 
 impl State {
+    /// How many operations are unfinished.
+    #[must_use]
+    pub fn open_operations(&self) -> usize {
+        self.indexes.operations_open.len()
+    }
+
+    /// How many operations need a person.
+    #[must_use]
+    pub fn stuck_operations(&self) -> usize {
+        self.indexes.operations_stuck.len()
+    }
+
     /// The operations of a class that wait for a worker, in the order of their turns.
     pub fn waiting(&self, class: Class) -> impl Iterator<Item = &Arc<Operation>> {
-        let turns = self.queues.get(&class).map(|queue| queue.turns(self.has(Feature::FairQueues)));
+        let turns =
+            self.indexes.queues.get(&class).map(|queue| queue.turns(self.has(Feature::FairQueues)));
         let turns = turns.into_iter().flatten();
         turns.filter_map(|(_, _, id)| self.operations.get(id))
     }
@@ -108,13 +121,13 @@ impl State {
     /// How many wait for a worker of a class.
     #[must_use]
     pub fn waiting_count(&self, class: Class) -> usize {
-        self.queues.get(&class).map_or(0, |queue| queue.waiting)
+        self.indexes.queues.get(&class).map_or(0, |queue| queue.waiting)
     }
 
     /// How many workers of a class are busy.
     #[must_use]
     pub fn busy(&self, class: Class) -> u64 {
-        self.queues.get(&class).map_or(0, |queue| queue.working)
+        self.indexes.queues.get(&class).map_or(0, |queue| queue.working)
     }
 
     /// How many workers a class has. None at all stop it.
@@ -132,7 +145,7 @@ pub(super) fn reindex(state: &mut State, old: Option<&Operation>, new: Option<&O
     let (was, is) = (old.map(place).unwrap_or_default(), new.map(place).unwrap_or_default());
     let Some(row) = new.or(old).filter(|_| was != is) else { return };
     let project = row.project().cloned();
-    let queue = state.queues.entry(row.class).or_default();
+    let queue = state.indexes.queues.entry(row.class).or_default();
     let line = queue.lines.entry(project.clone()).or_default();
     queue.waiting = queue.waiting + usize::from(is.0.is_some()) - usize::from(was.0.is_some());
     queue.working = queue.working + u64::from(is.1) - u64::from(was.1);
@@ -143,7 +156,7 @@ pub(super) fn reindex(state: &mut State, old: Option<&Operation>, new: Option<&O
         queue.lines.remove(&project);
     }
     if queue.lines.is_empty() {
-        state.queues.remove(&row.class);
+        state.indexes.queues.remove(&row.class);
     }
 }
 
@@ -164,7 +177,8 @@ pub(super) fn room(
     if waiting < max {
         return Ok(());
     }
-    let line = state.queues.get(&class).and_then(|queue| queue.lines.get(&project.cloned()));
+    let line =
+        state.indexes.queues.get(&class).and_then(|queue| queue.lines.get(&project.cloned()));
     let own = line.map_or(0, |line| line.turns.len() as u64).saturating_sub(leaves);
     let share = (max * limit::PROJECT_SHARE_PERCENT as u64).div_ceil(100);
     let is_drain = class == Class::Migrations && matches!(draft.principal(), Principal::Node(_));

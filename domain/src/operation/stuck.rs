@@ -130,7 +130,8 @@ pub(super) fn resumable(draft: &Draft, id: OperationId) -> Option<Operation> {
     let is_newest = |operation: &Operation| {
         let Some(vm) = operation.vm() else { return false };
         let [first, last] = [Uuid::nil(), Uuid::max()].map(OperationId::from_untyped_uuid);
-        let others = state.operations_stuck.range((Some(vm), first)..=(Some(vm), last)).rev();
+        let others =
+            state.indexes.operations_stuck.range((Some(vm), first)..=(Some(vm), last)).rev();
         let mut others = others.filter_map(|(_, other)| state.operations.get(other));
         others.all(|other| other.accepted <= operation.accepted)
     };

@@ -4,12 +4,10 @@ use serde::{Deserialize, Serialize};
 
 use super::{Offers, Quota, decide};
 use crate::{
-    Draft, Revision,
-    cluster::PROTOCOL_OLDEST,
+    Draft, Feature, Revision,
     name::Name,
-    noun::NounCommand,
-    principal::{Access, Role},
     rejected::Rejected,
+    resource::{Facts, ResourceCommand},
 };
 
 /// What may be asked of projects.
@@ -45,22 +43,12 @@ pub enum ProjectCommand {
     },
 }
 
-impl NounCommand for ProjectCommand {
-    fn access(&self) -> Access {
-        Access::Role(Role::Admin)
-    }
-
-    fn is_growth(&self) -> bool {
+impl ResourceCommand for ProjectCommand {
+    fn facts(&self) -> Facts {
         match self {
-            ProjectCommand::Create { .. } => true,
-            ProjectCommand::Update { .. } | ProjectCommand::Delete { .. } => false,
-        }
-    }
-
-    fn protocol(&self) -> u32 {
-        match self {
-            ProjectCommand::Update { .. } => 5,
-            ProjectCommand::Create { .. } | ProjectCommand::Delete { .. } => PROTOCOL_OLDEST,
+            ProjectCommand::Create { .. } => Facts::ADMIN.grows(),
+            ProjectCommand::Update { .. } => Facts::ADMIN.needs(Feature::Tenants),
+            ProjectCommand::Delete { .. } => Facts::ADMIN,
         }
     }
 

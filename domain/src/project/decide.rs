@@ -30,7 +30,7 @@ pub(super) fn decide(draft: &mut Draft, command: ProjectCommand) -> Result<(), R
                 return Err(Rejected::new(Reason::EtagMismatch, message));
             }
             let mut providers = offers.iter().flat_map(|offers| offers.providers.keys());
-            let known = &draft.state().provider_names;
+            let known = &draft.state().indexes.provider_names;
             if let Some(unknown) = providers.find(|name| !known.contains_key(*name)) {
                 return Err(Rejected::not_found(Provider::KIND, unknown));
             }

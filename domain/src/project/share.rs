@@ -5,12 +5,12 @@ use crate::{
     Draft, limit,
     name::Name,
     rejected::{Reason, Rejected},
-    table::Resource,
+    resource::Registered,
 };
 
 /// Refuses one more row if the table has `max` rows, or if `project` has its share of them. Callers with a role in the
 /// cluster may exceed the share. `what` is the plural for messages.
-pub(crate) fn room_for<R: Resource>(
+pub(crate) fn room_for<R: Registered>(
     draft: &Draft,
     project: Option<&Name>,
     what: &str,

@@ -64,7 +64,7 @@ impl State {
     /// What a project uses.
     #[must_use]
     pub fn usage_of(&self, project: &Name) -> Usage {
-        self.usage.get(project).copied().unwrap_or_default()
+        self.indexes.usage.get(project).copied().unwrap_or_default()
     }
 
     /// What the VM's instance has booked.
@@ -97,7 +97,7 @@ pub(crate) fn booking_changed(state: &mut State, vm: VmId, old: Capacity) {
 
 /// What a VM had booked before the row `old` changed, while the index of instances is still as it was.
 pub(crate) fn booked_before(state: &State, vm: VmId, old: Option<&Instance>) -> Capacity {
-    let Some(active) = state.instances_by_vm.get(&vm) else { return Capacity::default() };
+    let Some(active) = state.indexes.instances_by_vm.get(&vm) else { return Capacity::default() };
     let changed = old.filter(|old| *active == old.id);
     changed.map_or_else(|| state.booked(vm), |old| old.booked)
 }
@@ -130,9 +130,9 @@ fn shift(state: &mut State, old: Option<(Name, Usage)>, new: Option<(Name, Usage
     let mut change = |(project, by): (Name, Usage), how: fn(Usage, Usage) -> Usage| {
         let sum = how(state.usage_of(&project), by);
         if sum == Usage::default() {
-            state.usage.remove(&project);
+            state.indexes.usage.remove(&project);
         } else {
-            state.usage.insert(project, sum);
+            state.indexes.usage.insert(project, sum);
         }
     };
     old.into_iter().for_each(|old| change(old, Usage::minus));

@@ -4,14 +4,13 @@ use serde::{Deserialize, Serialize};
 
 use super::decide;
 use crate::{
-    Draft, Revision,
+    Draft, Feature, Revision,
     id::{HostId, ImageId, ProviderId},
     name::Name,
-    noun::NounCommand,
-    principal::{Access, Role},
     region::Offer,
     rejected::Rejected,
     rental::Spend,
+    resource::{Facts, ResourceCommand},
     sealed::Sealed,
 };
 
@@ -141,46 +140,25 @@ pub enum ProviderCommand {
     },
 }
 
-impl NounCommand for ProviderCommand {
-    fn access(&self) -> Access {
-        match self {
-            ProviderCommand::Offers { .. }
-            | ProviderCommand::OffersFailed { .. }
-            | ProviderCommand::Refused { .. } => Access::Node,
-            ProviderCommand::Create { .. }
-            | ProviderCommand::Update { .. }
-            | ProviderCommand::MapImage { .. }
-            | ProviderCommand::AdjustPrices { .. }
-            | ProviderCommand::SetPrice { .. }
-            | ProviderCommand::SetCurrency { .. }
-            | ProviderCommand::Confirm { .. }
-            | ProviderCommand::Delete { .. } => Access::Role(Role::Admin),
-        }
-    }
-
-    fn is_growth(&self) -> bool {
+impl ResourceCommand for ProviderCommand {
+    fn facts(&self) -> Facts {
         match self {
             ProviderCommand::Create { .. }
             | ProviderCommand::MapImage { .. }
-            | ProviderCommand::SetPrice { .. } => true,
+            | ProviderCommand::SetPrice { .. } => Facts::ADMIN.grows(),
             ProviderCommand::Update { .. }
             | ProviderCommand::AdjustPrices { .. }
             | ProviderCommand::SetCurrency { .. }
-            | ProviderCommand::Confirm { .. }
-            | ProviderCommand::Delete { .. }
-            | ProviderCommand::Offers { .. }
-            | ProviderCommand::OffersFailed { .. }
-            | ProviderCommand::Refused { .. } => false,
+            | ProviderCommand::Confirm { .. } => Facts::ADMIN,
+            ProviderCommand::Delete { abandon, .. } => {
+                Facts::ADMIN.needs_if(*abandon, Feature::CheckedProviderDeletion)
+            }
+            ProviderCommand::Offers { offers, .. } => {
+                Facts::NODE.needs_if(offers.iter().any(|it| it.disk_mib > 0), Feature::OfferDisks)
+            }
+            ProviderCommand::OffersFailed { .. } => Facts::NODE.needs(Feature::OfferFailures),
+            ProviderCommand::Refused { .. } => Facts::NODE,
         }
-    }
-
-    fn protocol(&self) -> u32 {
-        let has_disks = matches!(self, ProviderCommand::Offers { offers, .. } if offers.iter().any(|offer| offer.disk_mib > 0));
-        let is_new = matches!(
-            self,
-            ProviderCommand::OffersFailed { .. } | ProviderCommand::Delete { abandon: true, .. }
-        );
-        if has_disks || is_new { 6 } else { 5 }
     }
 
     fn decide(self, draft: &mut Draft) -> Result<(), Rejected> {

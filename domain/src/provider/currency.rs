@@ -9,7 +9,7 @@ use crate::{
     Draft, Revision, State, limit,
     name::Name,
     rejected::{Reason, Rejected, Violation},
-    table::{Resource, Table},
+    table::Resource,
 };
 
 /// Millionths of a unit.
@@ -38,20 +38,14 @@ impl Resource for Currency {
     fn key(&self) -> String {
         self.code.clone()
     }
-    fn set_revision(&mut self, revision: Revision) {
-        self.revision = revision;
+    fn name(&self) -> &str {
+        &self.code
     }
     fn project(&self) -> Option<&Name> {
         None
     }
     fn text_bytes(&self) -> usize {
         self.code.len()
-    }
-    fn table(state: &State) -> &Table<Currency> {
-        &state.currencies
-    }
-    fn table_mut(state: &mut State) -> &mut Table<Currency> {
-        &mut state.currencies
     }
 }
 

@@ -7,9 +7,8 @@ use crate::{
     Draft, State,
     id::{OperationId, VmId},
     name::Name,
-    noun::NounCommand,
-    principal::{Access, Role},
     rejected::Rejected,
+    resource::{Facts, ResourceCommand},
     scope::About,
     table::Resource,
 };
@@ -47,9 +46,12 @@ pub enum SnapshotCommand {
     },
 }
 
-impl NounCommand for SnapshotCommand {
-    fn access(&self) -> Access {
-        Access::Role(Role::Operator)
+impl ResourceCommand for SnapshotCommand {
+    fn facts(&self) -> Facts {
+        match self {
+            SnapshotCommand::Create { .. } => Facts::OPERATOR.grows(),
+            SnapshotCommand::Delete { .. } | SnapshotCommand::RollBack { .. } => Facts::OPERATOR,
+        }
     }
 
     fn about(&self, state: &State) -> About {
@@ -57,17 +59,6 @@ impl NounCommand for SnapshotCommand {
         | SnapshotCommand::Delete { vm, .. }
         | SnapshotCommand::RollBack { vm, .. }) = self;
         About::object("VM", vm, state.vms.get(vm).and_then(|row| row.project()))
-    }
-
-    fn is_growth(&self) -> bool {
-        match self {
-            SnapshotCommand::Create { .. } => true,
-            SnapshotCommand::Delete { .. } | SnapshotCommand::RollBack { .. } => false,
-        }
-    }
-
-    fn protocol(&self) -> u32 {
-        5
     }
 
     fn decide(self, draft: &mut Draft) -> Result<(), Rejected> {

@@ -205,7 +205,7 @@ pub(crate) fn give_up(draft: &mut Draft, id: VmId) {
     let is_late = |row: &&Arc<Snapshot>| !row.taken && row.until_ms == 0;
     let Some(row) = state.snapshots_of(id).find(is_late).cloned() else { return };
     let from = (Some(id), OperationId::from_untyped_uuid(uuid::Uuid::nil()));
-    let stuck = state.operations_stuck.range(from..).take_while(|(of, _)| *of == Some(id));
+    let stuck = state.indexes.operations_stuck.range(from..).take_while(|(of, _)| *of == Some(id));
     let mut stuck = stuck.filter_map(|(_, stuck)| state.operations.get(stuck));
     let stuck = stuck.find(|it| it.kind == Kind::Snapshot && it.changes == row.change).cloned();
     if let Some(stuck) = stuck {
@@ -226,7 +226,9 @@ pub(crate) fn lost(draft: &mut Draft, vm: VmId) {
 pub(crate) fn expire(draft: &mut Draft) {
     for _ in 0..limit::BATCH_MAX {
         let state = draft.state();
-        let Some((until_ms, key)) = state.snapshots_by_end.get_min().cloned() else { return };
+        let Some((until_ms, key)) = state.indexes.snapshots_by_end.get_min().cloned() else {
+            return;
+        };
         if until_ms > state.now_ms {
             return;
         }

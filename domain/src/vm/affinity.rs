@@ -119,7 +119,7 @@ impl Affinity {
     /// plan has placed.
     #[must_use]
     pub fn of(state: &State, vm: &Vm, planned: &[(VmId, HostId)]) -> Affinity {
-        let (rules, index) = (&vm.spec.placement, &state.vm_labels);
+        let (rules, index) = (&vm.spec.placement, &state.indexes.vm_labels);
         let mut cost = 0;
         let mut locate = |ids: Vec<VmId>, selector: Option<&Labels>| {
             cost += ids.len();

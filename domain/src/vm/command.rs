@@ -6,15 +6,13 @@ use serde::{Deserialize, Serialize};
 
 use super::{Action, Adoption, Failover, Nic, RunPolicy, VmSpec, decide};
 use crate::{
-    Draft, Revision, State,
-    cluster::PROTOCOL_OLDEST,
+    Draft, Feature, Revision, State,
     id::{HostId, OperationId, VmId},
     label::{self, Labels},
     name::Name,
-    noun::NounCommand,
     operation::CopyWish,
-    principal::{Access, Role},
     rejected::Rejected,
+    resource::{Facts, ResourceCommand},
     scope::About,
     snapshot::SnapshotKey,
     table::Resource,
@@ -154,23 +152,27 @@ pub enum VmCommand {
     Unplaceable(BTreeMap<VmId, String>),
 }
 
-impl NounCommand for VmCommand {
-    fn access(&self) -> Access {
+impl ResourceCommand for VmCommand {
+    fn facts(&self) -> Facts {
         match self {
-            VmCommand::Unplaceable(_) => Access::Node,
-            VmCommand::Create { .. }
-            | VmCommand::Clone { .. }
-            | VmCommand::Adopt(_)
-            | VmCommand::Update { .. }
-            | VmCommand::Start { .. }
+            VmCommand::Create { spec, .. } => spec.add_needs(Facts::OPERATOR.grows()),
+            VmCommand::Clone { .. } => Facts::OPERATOR.grows().needs(Feature::DiskChanges),
+            VmCommand::Adopt(_) => Facts::OPERATOR.grows().needs(Feature::Adoption),
+            VmCommand::Update { patch, .. } => {
+                let labels = patch.labels.iter().flat_map(Labels::keys);
+                let facts = Facts::OPERATOR.needs(label::feature(labels));
+                patch.whole.as_ref().map_or(facts, |whole| whole.add_needs(facts))
+            }
+            VmCommand::Start { .. }
             | VmCommand::Stop { .. }
-            | VmCommand::Reboot { .. }
             | VmCommand::Pause { .. }
             | VmCommand::Resume { .. }
             | VmCommand::Migrate { .. }
-            | VmCommand::MoveDisks { .. }
-            | VmCommand::Batch { .. }
-            | VmCommand::Delete { .. } => Access::Role(Role::Operator),
+            | VmCommand::Delete { .. } => Facts::OPERATOR,
+            VmCommand::Reboot { force, .. } => Facts::OPERATOR.needs_if(*force, Feature::Reboots),
+            VmCommand::MoveDisks { .. } => Facts::OPERATOR.needs(Feature::DiskChanges),
+            VmCommand::Batch { .. } => Facts::OPERATOR.needs(Feature::Batches),
+            VmCommand::Unplaceable(_) => Facts::NODE,
         }
     }
 
@@ -195,46 +197,6 @@ impl NounCommand for VmCommand {
             | VmCommand::Migrate { to: Some(_), .. }
             | VmCommand::Batch { project: None, .. }
             | VmCommand::Unplaceable(_) => About::Cluster,
-        }
-    }
-
-    fn is_growth(&self) -> bool {
-        match self {
-            VmCommand::Create { .. } | VmCommand::Clone { .. } | VmCommand::Adopt(_) => true,
-            VmCommand::Update { .. }
-            | VmCommand::Start { .. }
-            | VmCommand::Stop { .. }
-            | VmCommand::Reboot { .. }
-            | VmCommand::Pause { .. }
-            | VmCommand::Resume { .. }
-            | VmCommand::Migrate { .. }
-            | VmCommand::MoveDisks { .. }
-            | VmCommand::Delete { .. }
-            | VmCommand::Batch { .. }
-            | VmCommand::Unplaceable(_) => false,
-        }
-    }
-
-    fn protocol(&self) -> u32 {
-        match self {
-            VmCommand::Create { spec, .. } => spec.protocol(),
-            VmCommand::Update { patch, .. } => {
-                let labels = label::protocol(patch.labels.iter().flat_map(Labels::keys));
-                patch.whole.as_ref().map_or(labels, |whole| whole.protocol().max(labels))
-            }
-            VmCommand::Clone { .. }
-            | VmCommand::Adopt(_)
-            | VmCommand::Reboot { force: true, .. }
-            | VmCommand::MoveDisks { .. }
-            | VmCommand::Batch { .. } => 5,
-            VmCommand::Start { .. }
-            | VmCommand::Stop { .. }
-            | VmCommand::Reboot { force: false, .. }
-            | VmCommand::Pause { .. }
-            | VmCommand::Resume { .. }
-            | VmCommand::Delete { .. }
-            | VmCommand::Migrate { .. }
-            | VmCommand::Unplaceable(_) => PROTOCOL_OLDEST,
         }
     }
 

@@ -334,7 +334,7 @@ fn set_placement_failure(draft: &mut Draft, id: VmId, reason: String) {
         return draft.then(Consequence::NoTarget(id, reason));
     }
     let state = draft.state();
-    let waits = |vm: &Vm| state.unplaced.contains(&id) || awaits_failover(state, vm);
+    let waits = |vm: &Vm| state.indexes.unplaced.contains(&id) || awaits_failover(state, vm);
     let Some(vm) = state.vms.get(&id).filter(|vm| waits(vm)) else { return };
     let reason = Some(limit::clip(&reason));
     if vm.placement_failure != reason {

@@ -204,7 +204,7 @@ impl State {
     pub(crate) fn clone_of(&self, vm: VmId, layer: Option<Layer>) -> Option<&Arc<Vm>> {
         use newtype_uuid::GenericUuid;
         let first = VmId::from_untyped_uuid(uuid::Uuid::nil());
-        let clones = self.clones.range((vm, layer.unwrap_or_default(), first)..);
+        let clones = self.indexes.clones.range((vm, layer.unwrap_or_default(), first)..);
         let mut clones =
             clones.take_while(|(of, it, _)| *of == vm && layer.is_none_or(|layer| *it == layer));
         clones.find_map(|(_, _, clone)| self.vms.get(clone))

@@ -57,7 +57,7 @@ pub fn is_failing_over(state: &State, vm: &Vm) -> bool {
 pub fn failovers(state: &State) -> impl Iterator<Item = &Arc<Operation>> {
     /// Of what has ended. Nobody looks through all of that to see whose turn it is.
     const LOOKED_AT: usize = 1_000;
-    let ended = state.operations_ended.iter().rev().take(LOOKED_AT);
+    let ended = state.indexes.operations_ended.iter().rev().take(LOOKED_AT);
     let ended = ended.filter_map(|(_, id)| state.operations.get(id));
     let operations = state.unfinished_operations().chain(ended);
     operations.filter(|operation| operation.kind == Kind::Failover)

@@ -111,7 +111,7 @@ impl State {
     /// Whether the log has given this address to a card.
     pub(super) fn has_mac(&self, mac: Mac) -> bool {
         let from = (mac, VmId::from_untyped_uuid(uuid::Uuid::nil()));
-        self.macs.range(from..).next().is_some_and(|(taken, _)| *taken == mac)
+        self.indexes.macs.range(from..).next().is_some_and(|(taken, _)| *taken == mac)
     }
 }
 

@@ -107,7 +107,7 @@ pub(crate) fn clear(draft: &mut Draft, id: VmId, last: Option<HostId>) {
 
 /// Hosts have come or gone, or pools have: disks are removed elsewhere that could not be removed.
 pub(crate) fn clear_all(draft: &mut Draft) {
-    for vm in draft.state().deleting_in_pools.clone() {
+    for vm in draft.state().indexes.deleting_in_pools.clone() {
         let instance =
             draft.state().instance_of(vm).filter(|instance| instance.id == clearing_instance(vm));
         let host = instance.and_then(|instance| draft.state().hosts.get(&instance.host));

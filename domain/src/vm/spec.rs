@@ -7,9 +7,11 @@ use super::{
     hardware::{DiskBus, Firmware, is_default},
 };
 use crate::{
+    Feature,
     label::{self, LabelKey, Labels},
     name::Name,
     rental::Rent,
+    resource::Facts,
 };
 
 /// When a guest that ended by itself is started again.
@@ -216,16 +218,18 @@ impl VmSpec {
         seed + self.cmdline.len() + labels.chain(rules).sum::<usize>()
     }
 
-    /// The oldest protocol that knows all that it says.
-    pub(crate) fn protocol(&self) -> u32 {
-        let is_newer = self.rent.is_some()
-            || !self.cpu.is_empty()
+    /// Adds the features that the spec uses to the facts of a command.
+    pub(crate) fn add_needs(&self, facts: Facts) -> Facts {
+        let has_hardware = !self.cpu.is_empty()
             || self.firmware != Firmware::default()
             || self.tpm
             || self.disk_bus != DiskBus::default()
-            || !self.network_config.is_empty()
-            || self.user_data.as_text().is_none();
-        if is_newer { 5 } else { label::protocol(self.label_keys()) }
+            || !self.network_config.is_empty();
+        facts
+            .needs_if(has_hardware, Feature::GuestHardware)
+            .needs_if(self.rent.is_some(), Feature::Renting)
+            .needs_if(self.user_data.as_text().is_none(), Feature::BinaryUserData)
+            .needs(label::feature(self.label_keys()))
     }
 
     /// Whether it has a disk that is as large as the one of its image.

@@ -4,12 +4,11 @@ use serde::{Deserialize, Serialize};
 
 use super::{Copied, Files, Whose, decide};
 use crate::{
-    Draft, Fence, Revision, State,
+    Draft, Feature, Fence, Revision, State,
     id::{HostId, OperationId, VmId, VolumeId},
     name::Name,
-    noun::NounCommand,
-    principal::{Access, Role},
     rejected::Rejected,
+    resource::{Facts, ResourceCommand},
     scope::About,
     table::Resource,
 };
@@ -98,18 +97,17 @@ pub enum VolumeCommand {
     },
 }
 
-impl NounCommand for VolumeCommand {
-    fn access(&self) -> Access {
+impl ResourceCommand for VolumeCommand {
+    fn facts(&self) -> Facts {
         match self {
-            VolumeCommand::Copied { .. }
-            | VolumeCommand::Removed(_)
-            | VolumeCommand::FilesRemoved { .. } => Access::Node,
-            VolumeCommand::Create { .. }
-            | VolumeCommand::Update { .. }
+            VolumeCommand::Create { .. } => Facts::OPERATOR.grows(),
+            VolumeCommand::Update { .. }
             | VolumeCommand::Delete { .. }
             | VolumeCommand::Attach { .. }
             | VolumeCommand::Detach { .. }
-            | VolumeCommand::Move { .. } => Access::Role(Role::Operator),
+            | VolumeCommand::Move { .. } => Facts::OPERATOR,
+            VolumeCommand::Copied { .. } | VolumeCommand::Removed(_) => Facts::NODE,
+            VolumeCommand::FilesRemoved { .. } => Facts::NODE.needs(Feature::FencedRemovals),
         }
     }
 
@@ -128,24 +126,6 @@ impl NounCommand for VolumeCommand {
             | VolumeCommand::Removed(_)
             | VolumeCommand::FilesRemoved { .. } => About::Cluster,
         }
-    }
-
-    fn is_growth(&self) -> bool {
-        match self {
-            VolumeCommand::Create { .. } => true,
-            VolumeCommand::Update { .. }
-            | VolumeCommand::Delete { .. }
-            | VolumeCommand::Attach { .. }
-            | VolumeCommand::Detach { .. }
-            | VolumeCommand::Move { .. }
-            | VolumeCommand::Copied { .. }
-            | VolumeCommand::Removed(_)
-            | VolumeCommand::FilesRemoved { .. } => false,
-        }
-    }
-
-    fn protocol(&self) -> u32 {
-        if matches!(self, VolumeCommand::FilesRemoved { .. }) { 6 } else { 5 }
     }
 
     fn decide(self, draft: &mut Draft) -> Result<(), Rejected> {

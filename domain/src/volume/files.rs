@@ -147,11 +147,12 @@ impl State {
 
     /// The copies that `host` is to remove: those that lie on it, and of those in pools its share.
     pub fn files_to_remove(&self, host: HostId) -> impl Iterator<Item = Files> {
-        let local = self.file_work.removals_in(Place::Host(host), None);
+        let local = self.indexes.file_work.removals_in(Place::Host(host), None);
         let local = local.map(|(of, copy)| Files { of, copy, pool: None });
         let pools = self.hosts.get(&host).into_iter().flat_map(|row| row.pools());
         let pooled = pools.flat_map(move |(name, id)| {
-            let removals = || self.file_work.removals_in(Place::Pool(*id), Some(name.clone()));
+            let removals =
+                || self.indexes.file_work.removals_in(Place::Pool(*id), Some(name.clone()));
             let is_ours = removals().next().is_some() && self.remover_in(name, *id) == Some(host);
             let ours = is_ours.then(removals).into_iter().flatten();
             ours.map(|(of, copy)| Files { of, copy, pool: Some((name.clone(), *id)) })
@@ -168,7 +169,7 @@ impl State {
     /// What `host` is to copy now. What a VM has is copied by the VM's host, once nothing else is to be done there to its
     /// disks.
     pub fn files_to_copy(&self, host: HostId) -> impl Iterator<Item = Errand> {
-        let errands = self.file_work.moves().filter_map(move |of| {
+        let errands = self.indexes.file_work.moves().filter_map(move |of| {
             let going = self.going(of)?;
             let (from, moving) = (going.home.as_ref()?, going.copies.moving.as_ref()?);
             let (carrier, fence) = match going.vm {

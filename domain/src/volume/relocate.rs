@@ -209,7 +209,7 @@ pub(crate) fn moved(draft: &mut Draft, ended: &Operation) {
 
 /// The cluster goes on from an earlier state: disks may have moved since, and only the files say so.
 pub(crate) fn any_copy_may_count(draft: &mut Draft) {
-    for of in draft.state().file_work.moves().collect::<Vec<_>>() {
+    for of in draft.state().indexes.file_work.moves().collect::<Vec<_>>() {
         match of {
             Whose::Volume(id) => {
                 let Some(old) = draft.state().volumes.get(&id).cloned() else { continue };
@@ -224,7 +224,7 @@ pub(crate) fn any_copy_may_count(draft: &mut Draft) {
 /// A host is not heard of any more: what it was copying is given up.
 pub(crate) fn host_lost(draft: &mut Draft, host: HostId) {
     let state = draft.state();
-    let moving = state.file_work.moves().filter_map(|of| match of {
+    let moving = state.indexes.file_work.moves().filter_map(|of| match of {
         Whose::Volume(id) => state.volumes.get(&id)?.copies.moving.as_ref(),
         Whose::Vm(id) => state.vms.get(&id)?.copies.moving.as_ref(),
     });

@@ -65,7 +65,7 @@ fn removed(draft: &mut Draft, id: VolumeId, is_gone: impl Fn(&Home) -> bool) {
 
 /// Forgets the copies on a host that was removed. Files that were moving to it stay where they were.
 pub(crate) fn host_gone(draft: &mut Draft, host: HostId) {
-    let (work, place) = (&draft.state().file_work, Place::Host(host));
+    let (work, place) = (&draft.state().indexes.file_work, Place::Host(host));
     let removals = work.removals_in(place, None).map(|(of, _)| of);
     let owners: BTreeSet<Whose> = work.moves().chain(removals).collect();
     for of in owners {
@@ -81,7 +81,7 @@ pub(crate) fn forget_project(draft: &mut Draft, project: &Name) {
     if !draft.state().has(Feature::OrphanedVolumes) {
         return;
     }
-    for of in draft.state().file_work.removals().collect::<Vec<_>>() {
+    for of in draft.state().indexes.file_work.removals().collect::<Vec<_>>() {
         if let Whose::Volume(id) = of
             && let Some(row) = draft.state().volumes.get(&id).cloned()
             && row.project() == Some(project)

@@ -2,11 +2,11 @@
 
 use domain::{
     Revision, State,
-    alert::{Alert, AlertCommand, AlertKey, Rule, Severity, Signal, Silence, Subject, Test},
+    alert::{Alert, AlertCommand, Rule, Severity, Signal, Silence, Test},
     name::Name,
     principal::Principal,
     rejected::Rejected,
-    table::Resource,
+    table::{Resource, RowId},
 };
 
 use super::{invalid, name, time};
@@ -65,14 +65,8 @@ pub fn alert(state: &State, alert: &Alert, wall_ms: u64) -> v1::Alert {
         notice: alert.notice.map(|operation| operation.to_string()).unwrap_or_default(),
         silence: text(state.silence_of(alert, wall_ms).map(|silence| &silence.name)),
         etag: alert.revision.as_u64(),
-        id: id(&alert.key()),
+        id: alert.key().text(),
     }
-}
-
-/// What events call an alert.
-#[must_use]
-pub fn id((rule, of): &AlertKey) -> String {
-    format!("{rule}/{}", subject(*of))
 }
 
 /// A silence as the API shows it.
@@ -87,20 +81,6 @@ pub fn silence(state: &State, silence: &Silence) -> v1::Silence {
         reason: silence.reason.clone(),
         author: author(state, &silence.author),
         etag: silence.revision.as_u64(),
-    }
-}
-
-/// What an alert is of, by its id.
-fn subject(of: Subject) -> String {
-    let noun = of.noun();
-    match of {
-        Subject::Cluster => noun.to_owned(),
-        Subject::Node(id) => format!("{noun}/{id}"),
-        Subject::Host(id) => format!("{noun}/{id}"),
-        Subject::Vm(id) => format!("{noun}/{id}"),
-        Subject::Queue(class) => format!("{noun}/{}", class.as_str()),
-        Subject::Provider(id) => format!("{noun}/{id}"),
-        Subject::Pool(id) => format!("{noun}/{id}"),
     }
 }
 

@@ -59,7 +59,7 @@ fn change(state: &State, event: &Event, row: &Change) -> Option<v1::Change> {
     }
     let mut change = v1::Change {
         kind: row.kind().to_owned(),
-        object: description::object(&row.key()),
+        object: row.id_text(),
         deleted: row.is_delete(),
         ..Default::default()
     };

@@ -12,10 +12,8 @@ use domain::{
     principal::Principal,
     project::Project,
     provider::Provider,
-    table::{Resource, Row},
+    table::Row,
 };
-
-use crate::convert::alert;
 
 /// The names of deleted objects. A deletion has the id alone: the name is in an older event.
 #[derive(Default)]
@@ -34,10 +32,10 @@ impl Names {
             return Names(names);
         }
         for change in state.events.iter().flat_map(|event| &event.changes) {
-            if let Some(name) = own_name(change)
+            if let Some(name) = change.name()
                 && let Some(slot) = names.get_mut(&change.key())
             {
-                name.as_str().clone_into(slot);
+                name.clone_into(slot);
             }
         }
         Names(names)
@@ -50,70 +48,20 @@ impl Names {
 
 /// Whether it deletes an object whose name has to be looked up.
 fn is_nameless(event: &Event, change: &Change) -> bool {
-    match change {
-        Change::Vm(Row::Delete(id)) => vm_in(event, *id).is_none(),
-        Change::Host(row) => matches!(row, Row::Delete(_)),
-        Change::Image(row) => matches!(row, Row::Delete(_)),
-        Change::Node(row) => matches!(row, Row::Delete(_)),
-        Change::Credential(row) => matches!(row, Row::Delete(_)),
-        Change::Provider(row) => matches!(row, Row::Delete(_)),
-        Change::Volume(row) => matches!(row, Row::Delete(_)),
-        Change::Vm(Row::Put(_))
-        | Change::DataKey(_)
-        | Change::Session(_)
-        | Change::Issuer(_)
-        | Change::Member(_)
-        | Change::Region(_)
-        | Change::Currency(_)
-        | Change::Project(_)
-        | Change::Instance(_)
-        | Change::Snapshot(_)
-        | Change::Operation(_)
-        | Change::Lock(_)
-        | Change::Setting(_)
-        | Change::MigrationPolicy(_)
-        | Change::AlertRule(_)
-        | Change::Alert(_)
-        | Change::Silence(_)
-        | Change::Token(_) => false,
+    if let Change::Vm(Row::Delete(id)) = change {
+        return vm_in(event, *id).is_none();
     }
-}
-
-/// The name that stands in the row of an object which is known by an id.
-fn own_name(change: &Change) -> Option<&Name> {
-    match change {
-        Change::Vm(Row::Put(row)) => Some(&row.name),
-        Change::Host(Row::Put(row)) => Some(&row.name),
-        Change::Image(Row::Put(row)) => Some(&row.name),
-        Change::Node(Row::Put(row)) => Some(&row.name),
-        Change::Credential(Row::Put(row)) => Some(&row.name),
-        Change::Provider(Row::Put(row)) => Some(&row.name),
-        Change::Volume(Row::Put(row)) => Some(&row.name),
-        Change::Vm(Row::Delete(_))
-        | Change::Host(Row::Delete(_))
-        | Change::Image(Row::Delete(_))
-        | Change::Node(Row::Delete(_))
-        | Change::Credential(Row::Delete(_))
-        | Change::Provider(Row::Delete(_))
-        | Change::Volume(Row::Delete(_))
-        | Change::DataKey(_)
-        | Change::Session(_)
-        | Change::Issuer(_)
-        | Change::Member(_)
-        | Change::Region(_)
-        | Change::Currency(_)
-        | Change::Project(_)
-        | Change::Instance(_)
-        | Change::Snapshot(_)
-        | Change::Operation(_)
-        | Change::Lock(_)
-        | Change::Setting(_)
-        | Change::MigrationPolicy(_)
-        | Change::AlertRule(_)
-        | Change::Alert(_)
-        | Change::Silence(_)
-        | Change::Token(_) => None,
-    }
+    // These have no name of their own.
+    let is_anonymous = matches!(
+        change,
+        Change::Instance(_)
+            | Change::Operation(_)
+            | Change::Alert(_)
+            | Change::Session(_)
+            | Change::Token(_)
+            | Change::DataKey(_)
+    );
+    change.name().is_none() && !is_anonymous
 }
 
 /// Project and name of the VM, as an operation has them that the event changes too.
@@ -133,69 +81,22 @@ pub fn name_of<'a>(
     event: &'a Event,
     change: &'a Change,
 ) -> (&'a str, &'a str) {
-    /// The name of a row that has it as its key.
-    fn key<R: Resource<Key = Name>>(row: &Row<R>, name: fn(&R) -> &Name) -> &str {
-        match row {
-            Row::Put(row) => name(row).as_str(),
-            Row::Delete(key) => key.as_str(),
-        }
+    if let Change::Vm(Row::Delete(id)) = change
+        && let Some(found) = vm_in(event, *id)
+    {
+        return found;
     }
-    let name = match change {
-        Change::Vm(Row::Put(vm)) => vm.name.as_str(),
-        Change::Vm(Row::Delete(id)) => match vm_in(event, *id) {
-            Some(found) => return found,
-            None => names.get(change),
-        },
-        Change::Instance(Row::Put(instance)) => {
-            let vm = state.vms.get(&instance.vm);
-            let found = vm.map(|vm| (vm.project.as_str(), vm.name.as_str()));
-            return found.or_else(|| vm_in(event, instance.vm)).unwrap_or_default();
-        }
-        Change::Operation(Row::Put(row)) => match &row.subject {
-            Subject::Vm { name, .. }
-            | Subject::Host { name, .. }
-            | Subject::Volume { name, .. } => name.as_str(),
-            Subject::Cluster | Subject::Alerts { .. } | Subject::Vms { .. } => "",
-        },
-        Change::Lock(Row::Put(row)) => row.name.as_str(),
-        Change::Lock(Row::Delete((_, name))) => name.as_str(),
-        Change::Snapshot(Row::Put(row)) => row.name.as_str(),
-        Change::Snapshot(Row::Delete((_, name))) => name.as_str(),
-        Change::Alert(Row::Put(alert)) => alert.name.as_str(),
-        Change::Alert(Row::Delete((_, of))) => alerted(state, *of),
-        Change::Token(Row::Put(token)) => token.node.as_ref().map_or("", Name::as_str),
-        Change::Project(row) => key(row, |row| &row.name),
-        Change::MigrationPolicy(row) => key(row, |row| &row.name),
-        Change::AlertRule(row) => key(row, |row| &row.name),
-        Change::Silence(row) => key(row, |row| &row.name),
-        Change::Setting(row) => match row {
-            Row::Put(row) => row.key().definition().name,
-            Row::Delete(key) => key.definition().name,
-        },
-        Change::Session(row) => {
-            let (credential, _) = match row {
-                Row::Put(row) => row.key(),
-                Row::Delete(key) => *key,
-            };
-            state.credentials.get(&credential).map_or("", |row| row.name.as_str())
-        }
-        Change::Issuer(row) => key(row, |row| &row.name),
-        Change::Member(Row::Put(row)) => row.key.2.as_str(),
-        Change::Member(Row::Delete((_, _, who))) => who.as_str(),
-        Change::Region(Row::Put(row)) => &row.name,
-        Change::Region(Row::Delete((_, name))) => name,
-        Change::Currency(Row::Put(row)) => &row.code,
-        Change::Currency(Row::Delete(code)) => code,
-        Change::Host(_)
-        | Change::Image(_)
-        | Change::Node(_)
-        | Change::Credential(_)
-        | Change::Volume(_)
-        | Change::Provider(_) => own_name(change).map_or_else(|| names.get(change), Name::as_str),
-        Change::DataKey(_)
-        | Change::Instance(Row::Delete(_))
-        | Change::Operation(Row::Delete(_))
-        | Change::Token(Row::Delete(_)) => "",
+    if let Change::Instance(Row::Put(instance)) = change {
+        let vm = state.vms.get(&instance.vm);
+        let found = vm.map(|vm| (vm.project.as_str(), vm.name.as_str()));
+        return found.or_else(|| vm_in(event, instance.vm)).unwrap_or_default();
+    }
+    let name = if let RowKey::Session((credential, _)) = change.key() {
+        state.credentials.get(&credential).map_or("", |row| row.name.as_str())
+    } else if let Change::Alert(Row::Delete((_, of))) = change {
+        alerted(state, *of)
+    } else {
+        change.name().unwrap_or_else(|| names.get(change))
     };
     (event.project_of(change).map_or("", Name::as_str), name)
 }
@@ -213,38 +114,8 @@ fn alerted(state: &State, of: AlertSubject) -> &str {
     name.map_or("", Name::as_str)
 }
 
-/// The id of the object or, where the name is the identity, its name.
-pub(super) fn object(key: &RowKey) -> String {
-    match key {
-        RowKey::Vm(id) => id.to_string(),
-        RowKey::Instance(id) => id.to_string(),
-        RowKey::Host(id) => id.to_string(),
-        RowKey::Image(id) => id.to_string(),
-        RowKey::Operation(id) => id.to_string(),
-        RowKey::Node(id) => id.to_string(),
-        RowKey::Token(id) => id.to_string(),
-        RowKey::Credential(id) => id.to_string(),
-        RowKey::Provider(id) => id.to_string(),
-        RowKey::Volume(id) => id.to_string(),
-        RowKey::Snapshot((vm, name)) => format!("{vm}/{name}"),
-        // Its hash is of no use to anybody, and its credential says more.
-        RowKey::Session((credential, _)) => credential.to_string(),
-        RowKey::Member((_, issuer, who)) => format!("{issuer}/{}", who.as_str()),
-        RowKey::DataKey(version) => version.to_string(),
-        RowKey::Region((provider, name)) => format!("{provider}/{name}"),
-        RowKey::Currency(code) => code.clone(),
-        RowKey::Project(name)
-        | RowKey::Issuer(name)
-        | RowKey::MigrationPolicy(name)
-        | RowKey::AlertRule(name)
-        | RowKey::Silence(name) => name.to_string(),
-        RowKey::Lock((project, name)) => format!("{project}/{name}"),
-        RowKey::Alert(key) => alert::id(key),
-        RowKey::Setting(key) => key.definition().name.to_owned(),
-    }
-}
-
 /// What happened to the object, in a word.
+#[allow(clippy::wildcard_enum_match_arm, reason = "any resource can be said to have changed")]
 pub(super) fn verb(event: &Event, change: &Change) -> &'static str {
     let since = |wall_ms: u64, verb| if wall_ms == event.wall_ms { verb } else { "changed" };
     if change.is_delete() {
@@ -275,19 +146,7 @@ pub(super) fn verb(event: &Event, change: &Change) -> &'static str {
         | Change::MigrationPolicy(_)
         | Change::AlertRule(_)
         | Change::Silence(_) => "set",
-        Change::Vm(_)
-        | Change::Volume(_)
-        | Change::Snapshot(_)
-        | Change::Node(_)
-        | Change::Session(_)
-        | Change::DataKey(_)
-        | Change::Operation(_)
-        | Change::Alert(_)
-        | Change::Instance(_)
-        | Change::Host(_)
-        | Change::Image(_)
-        | Change::Provider(_)
-        | Change::Lock(_) => "changed",
+        _ => "changed",
     }
 }
 

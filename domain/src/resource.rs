@@ -1,0 +1,235 @@
+//! The list of all resources and the list of their commands. Tables, events, snapshots and backups follow from them.
+
+mod facts;
+
+pub(crate) use facts::Facts;
+
+use serde::{Deserialize, Serialize};
+
+use crate::{
+    Draft, Revision, State, alert, canary, cluster, credential, data_key, host, image, instance,
+    issuer, lock, member, migration_policy,
+    name::Name,
+    node, operation,
+    principal::Access,
+    project, provider, region,
+    rejected::Rejected,
+    scope::About,
+    session, setting, snapshot,
+    table::{AnyRow, Resource, Row, Table},
+    token, vm, volume,
+};
+
+/// A resource that is in the list. Only these can be written, so none is missing from events, snapshots and backups, or
+/// is overlooked when its project is deleted.
+#[diagnostic::on_unimplemented(
+    message = "`{Self}` is not in the list of resources",
+    label = "add it to `resources!` in domain/src/resource.rs"
+)]
+pub trait Registered: Resource {
+    /// Returns the resource's table.
+    fn table(tables: &Tables) -> &Table<Self>;
+    /// Returns the table for a change. The caller keeps the indexes.
+    fn table_mut(tables: &mut Tables) -> &mut Table<Self>;
+    /// Records the entry that changed the row last.
+    fn set_revision(&mut self, revision: Revision);
+    /// Wraps a row in its variant of [`Change`].
+    fn change(row: Row<Self>) -> Change;
+    /// Wraps a key in its variant of [`RowKey`].
+    fn row_key(key: Self::Key) -> RowKey;
+}
+
+/// The commands of one resource. Its command enum implements this.
+pub(crate) trait ResourceCommand {
+    /// Returns the access, growth and features of the command.
+    fn facts(&self) -> Facts;
+    /// Returns the command's target, for authors who have a role in one project only. They may not touch the cluster.
+    fn about(&self, _: &State) -> About {
+        About::Cluster
+    }
+    /// Changes the draft, or refuses.
+    fn decide(self, draft: &mut Draft) -> Result<(), Rejected>;
+}
+
+macro_rules! resources {
+    ($($table:ident: $variant:ident($row:ty) = $position:literal,)+) => {
+        /// The table of every resource. [`State`] derefs to it.
+        #[derive(Clone, Debug, Default, PartialEq, Eq)]
+        #[allow(missing_docs, reason = "the rows' types are documented")]
+        pub struct Tables { $(pub $table: Table<$row>,)+ }
+
+        /// A changed row of any resource.
+        #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+        #[allow(missing_docs, reason = "the rows' types are documented")]
+        pub enum Change { $($variant(Row<$row>),)+ }
+
+        /// Names one row of the state.
+        #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+        #[allow(missing_docs, reason = "the rows' types are documented")]
+        #[repr(u8)]
+        pub enum RowKey { $($variant(<$row as Resource>::Key) = $position,)+ }
+
+        /// The [`Resource::KIND`] of every resource.
+        pub const KINDS: &[&str] = &[$(<$row as Resource>::KIND,)+];
+
+        $(impl Registered for $row {
+            fn table(tables: &Tables) -> &Table<$row> {
+                &tables.$table
+            }
+            fn table_mut(tables: &mut Tables) -> &mut Table<$row> {
+                &mut tables.$table
+            }
+            fn set_revision(&mut self, revision: Revision) {
+                self.revision = revision;
+            }
+            fn change(row: Row<$row>) -> Change {
+                Change::$variant(row)
+            }
+            fn row_key(key: <$row as Resource>::Key) -> RowKey {
+                RowKey::$variant(key)
+            }
+        })+
+
+        impl Change {
+            pub(crate) fn row(&self) -> &dyn AnyRow {
+                match self { $(Change::$variant(row) => row,)+ }
+            }
+        }
+
+        impl State {
+            /// Every row.
+            pub fn rows(&self) -> impl Iterator<Item = Change> + Send + '_ {
+                type Rows<'a> = Box<dyn Iterator<Item = Change> + Send + 'a>;
+                let tables: Vec<Rows<'_>> = vec![$(Box::new(rows_of::<$row>(self)),)+];
+                tables.into_iter().flatten()
+            }
+
+            /// Why `project` cannot be deleted, while something is left in it.
+            pub(crate) fn left_in(&self, project: &Name) -> Option<String> {
+                None$(.or_else(|| left_of::<$row>(self, project)))+
+            }
+        }
+    };
+}
+
+macro_rules! commands {
+    ($($variant:ident($command:ty) since $protocol:literal writes [$($row:ty),*],)+) => {
+        /// A request to change the state, with a variant for each resource. Nothing else changes the state.
+        ///
+        /// [`Command::protocol`] covers every variant and field that an older release lacks. A node stops at a command
+        /// that it does not know, and never skips it.
+        #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+        #[serde(deny_unknown_fields)]
+        #[allow(missing_docs, reason = "the commands' types are documented")]
+        pub enum Command { $($variant($command),)+ }
+
+        impl Command {
+            pub(crate) fn facts(&self) -> Facts {
+                match self { $(Command::$variant(command) => command.facts().since($protocol),)+ }
+            }
+
+            pub(crate) fn about(&self, state: &State) -> About {
+                match self { $(Command::$variant(command) => command.about(state),)+ }
+            }
+
+            /// Calls the command's handler, which may write only the listed rows.
+            pub(crate) fn decide(self, draft: &mut Draft) -> Result<(), Rejected> {
+                match self {
+                    $(Command::$variant(command) => {
+                        const WRITES: &[&str] = &[$(<$row as Resource>::KIND),*];
+                        draft.ruled(WRITES, |draft| command.decide(draft))
+                    })+
+                }
+            }
+        }
+    };
+}
+
+// In the order of snapshots and backups. The number is the row's position among the changes of an event; a new resource
+// takes the next one.
+resources! {
+    projects: Project(project::Project) = 0,
+    nodes: Node(node::Node) = 12,
+    tokens: Token(token::JoinToken) = 13,
+    credentials: Credential(credential::Credential) = 14,
+    sessions: Session(session::Session) = 20,
+    issuers: Issuer(issuer::Issuer) = 22,
+    members: Member(member::Member) = 23,
+    settings: Setting(setting::Setting) = 7,
+    migration_policies: MigrationPolicy(migration_policy::MigrationPolicy) = 8,
+    alert_rules: AlertRule(alert::Rule) = 9,
+    alerts: Alert(alert::Alert) = 10,
+    silences: Silence(alert::Silence) = 11,
+    images: Image(image::Image) = 4,
+    data_keys: DataKey(data_key::DataKey) = 17,
+    providers: Provider(provider::Provider) = 15,
+    regions: Region(region::Region) = 16,
+    currencies: Currency(provider::Currency) = 21,
+    hosts: Host(host::Host) = 3,
+    vms: Vm(vm::Vm) = 1,
+    instances: Instance(instance::Instance) = 2,
+    volumes: Volume(volume::Volume) = 18,
+    snapshots: Snapshot(snapshot::Snapshot) = 19,
+    operations: Operation(operation::Operation) = 5,
+    locks: Lock(lock::Lock) = 6,
+}
+
+// `since` is the first protocol that has any of the commands. A handler changes other rows by a `Consequence`.
+commands! {
+    // The founding writes the first rows.
+    Cluster(cluster::ClusterCommand) since 4 writes [
+        project::Project, node::Node, credential::Credential, token::JoinToken, alert::Rule
+    ],
+    Node(node::NodeCommand) since 4 writes [node::Node],
+    Token(token::TokenCommand) since 4 writes [token::JoinToken],
+    Credential(credential::CredentialCommand) since 4 writes [credential::Credential],
+    Session(session::SessionCommand) since 5 writes [session::Session],
+    Issuer(issuer::IssuerCommand) since 5 writes [issuer::Issuer],
+    Member(member::MemberCommand) since 5 writes [member::Member],
+    Setting(setting::SettingCommand) since 4 writes [setting::Setting],
+    MigrationPolicy(migration_policy::MigrationPolicyCommand) since 4 writes [migration_policy::MigrationPolicy],
+    Project(project::ProjectCommand) since 4 writes [project::Project],
+    DataKey(data_key::DataKeyCommand) since 5 writes [data_key::DataKey],
+    Provider(provider::ProviderCommand) since 5 writes [provider::Provider, region::Region, provider::Currency],
+    Host(host::HostCommand) since 4 writes [host::Host],
+    Image(image::ImageCommand) since 4 writes [image::Image],
+    Vm(vm::VmCommand) since 4 writes [vm::Vm],
+    Volume(volume::VolumeCommand) since 5 writes [volume::Volume],
+    Snapshot(snapshot::SnapshotCommand) since 5 writes [snapshot::Snapshot],
+    Instance(instance::InstanceCommand) since 4 writes [instance::Instance],
+    Operation(operation::OperationCommand) since 4 writes [operation::Operation],
+    Lock(lock::LockCommand) since 4 writes [lock::Lock],
+    Alert(alert::AlertCommand) since 4 writes [alert::Rule, alert::Alert, alert::Silence],
+    Canary(canary::CanaryCommand) since 4 writes [],
+}
+
+fn rows_of<'a, R>(state: &'a State) -> impl Iterator<Item = Change> + Send + 'a
+where
+    R: Registered<Key: Send + Sync> + Send + Sync + 'a,
+{
+    R::table(state).values().map(|row| R::change(Row::Put(row.clone())))
+}
+
+fn left_of<R: Registered>(state: &State, project: &Name) -> Option<String> {
+    if !R::KEEPS_PROJECT {
+        return None;
+    }
+    let mut rows = R::left_in(state, project);
+    let first = rows.next()?;
+    Some(first.why_kept(project, 1 + rows.count()))
+}
+
+impl Command {
+    /// The right that the author needs.
+    #[must_use]
+    pub fn access(&self) -> Access {
+        self.facts().access
+    }
+
+    /// The oldest protocol that knows the command and each of its fields. It is not proposed before that protocol is in
+    /// force, since a node with an older program would stop at it.
+    #[must_use]
+    pub fn protocol(&self) -> u32 {
+        self.facts().protocol
+    }
+}

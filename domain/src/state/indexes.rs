@@ -1,0 +1,61 @@
+//! The secondary indexes. They are not stored: `Resource::reindex` keeps them, and rebuilds them when rows are loaded.
+
+use imbl::{OrdMap, OrdSet};
+
+use crate::{
+    Revision,
+    host::Capacity,
+    id::{HostId, ImageId, InstanceId, OperationId, ProviderId, VmId, VolumeId},
+    lock::LockKey,
+    name::Name,
+    operation::{Class, Queue},
+    pool,
+    project::Usage,
+    rental::Spend,
+    snapshot::SnapshotKey,
+    vm::{LabelIndex, Layer, Mac},
+    volume::FileWork,
+};
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Indexes {
+    pub(crate) vm_names: OrdMap<(Name, Name), VmId>,
+    pub(crate) vms_by_image: OrdSet<(ImageId, VmId)>,
+    pub(crate) unplaced: OrdSet<VmId>,
+    pub(crate) vm_labels: LabelIndex,
+    /// Deleted VMs whose disks are still in a pool.
+    pub(crate) deleting_in_pools: OrdSet<VmId>,
+    /// The hardware addresses that were given out.
+    pub(crate) macs: OrdSet<(Mac, VmId)>,
+    /// VMs that are still to be made from another VM's snapshot, by that.
+    pub(crate) clones: OrdSet<(VmId, Layer, VmId)>,
+    pub(crate) volume_names: OrdMap<(Name, Name), VolumeId>,
+    pub(crate) volumes_by_vm: OrdSet<(VmId, VolumeId)>,
+    /// What is booked in pools.
+    pub(crate) pooled: pool::Booked,
+    pub(crate) file_work: FileWork,
+    /// The number of snapshots in each project that has any.
+    pub(crate) snapshot_counts: OrdMap<Name, usize>,
+    pub(crate) snapshots_by_end: OrdSet<(u64, SnapshotKey)>,
+    pub(crate) instances_by_vm: OrdMap<VmId, InstanceId>,
+    pub(crate) spares_by_vm: OrdMap<VmId, InstanceId>,
+    pub(crate) instances_by_host: OrdSet<(HostId, InstanceId)>,
+    pub(crate) used: OrdMap<HostId, Capacity>,
+    pub(crate) movable: OrdMap<HostId, Capacity>,
+    pub(crate) host_names: OrdMap<Name, HostId>,
+    pub(crate) image_names: OrdMap<(Option<Name>, Name), ImageId>,
+    pub(crate) provider_names: OrdMap<Name, ProviderId>,
+    /// What is rented from providers for projects.
+    pub(crate) rented: OrdMap<(ProviderId, Name), Spend>,
+    pub(crate) operations_open: OrdSet<(u64, OperationId)>,
+    pub(crate) operations_ended: OrdSet<(Revision, OperationId)>,
+    /// By the VMs that they are of.
+    pub(crate) operations_stuck: OrdSet<(Option<VmId>, OperationId)>,
+    pub(crate) locks_by_end: OrdSet<(u64, LockKey)>,
+    pub(crate) operations_by_parent: OrdSet<(OperationId, OperationId)>,
+    /// Who waits for a worker, and who has one.
+    pub(crate) queues: OrdMap<Class, Queue>,
+    pub(crate) operations_by_host: OrdSet<(HostId, OperationId)>,
+    /// What projects use.
+    pub(crate) usage: OrdMap<Name, Usage>,
+}
