@@ -54,7 +54,7 @@ use crate::{
     label::Labels,
     name::Name,
     operation,
-    table::Resource,
+    table::{Resource, rename},
     volume,
 };
 
@@ -149,12 +149,8 @@ impl Resource for Host {
     }
 
     fn reindex(state: &mut State, old: Option<&Host>, new: Option<&Host>) {
-        if let Some(old) = old {
-            state.indexes.host_names.remove(&old.name);
-        }
-        if let Some(new) = new {
-            state.indexes.host_names.insert(new.name.clone(), new.id);
-        }
+        let name = |host: &Host| (host.name.clone(), host.id);
+        rename(&mut state.indexes.host_names, old.map(name), new.map(name));
     }
 }
 
@@ -173,7 +169,7 @@ impl State {
     /// What instances take of `host`.
     #[must_use]
     pub fn used_on(&self, host: HostId) -> Capacity {
-        self.indexes.used.get(&host).copied().unwrap_or_default()
+        self.indexes.used.of(&host)
     }
 }
 

@@ -18,7 +18,7 @@ use crate::{
     id::{Digest, ImageId, NodeId},
     limit,
     name::Name,
-    table::Resource,
+    table::{Resource, rename},
 };
 
 /// What a file of an image is.
@@ -129,13 +129,8 @@ impl Resource for Image {
     }
 
     fn reindex(state: &mut State, old: Option<&Image>, new: Option<&Image>) {
-        let name = |image: &Image| (image.project.clone(), image.name.clone());
-        if let Some(old) = old {
-            state.indexes.image_names.remove(&name(old));
-        }
-        if let Some(new) = new {
-            state.indexes.image_names.insert(name(new), new.id);
-        }
+        let name = |image: &Image| ((image.project.clone(), image.name.clone()), image.id);
+        rename(&mut state.indexes.image_names, old.map(name), new.map(name));
     }
 }
 

@@ -65,7 +65,7 @@ use crate::{
     id::{HostId, InstanceId, VmId},
     name::Name,
     project,
-    rental::{self, MachineRecord, Rental},
+    rental::{MachineRecord, Rental},
     table::{Resource, shift},
     vm::{self, Layer, Vm, VmSpec},
 };
@@ -295,15 +295,14 @@ impl Resource for Instance {
             by_vm(state, new.role).insert(new.vm, new.id);
         }
         let takes = |instance: &Instance| (instance.host, instance.booked);
-        tally(&mut state.indexes.used, old.map(takes), new.map(takes));
-        let rents = |instance: Option<&Instance>| instance.and_then(|row| row.rental.clone());
-        rental::reindex(state, rents(old).as_deref(), rents(new).as_deref());
+        state.indexes.used.shift(old.map(takes), new.map(takes));
+        let rents = |instance: &Instance| {
+            let rental = instance.rental.as_ref()?;
+            Some(((rental.provider, rental.project.clone()), rental.spend()))
+        };
+        state.indexes.rented.shift(old.and_then(rents), new.and_then(rents));
         let moves = |instance: &&Instance| instance.guarded;
-        tally(
-            &mut state.indexes.movable,
-            old.filter(moves).map(takes),
-            new.filter(moves).map(takes),
-        );
+        state.indexes.movable.shift(old.filter(moves).map(takes), new.filter(moves).map(takes));
         if let Some((vm, before)) = booked {
             project::booking_changed(state, vm, before);
         }
@@ -314,28 +313,6 @@ impl Resource for Instance {
         let was = state.indexes.unplaced.contains(&vm);
         shift(&mut state.indexes.unplaced, was.then_some(vm), unplaced.then_some(vm));
     }
-}
-
-/// Keeps what instances take of their hosts in all: `old` took so much, `new` takes so much. A sum of nothing is not
-/// there, so that equal states are equal.
-pub(crate) fn tally(
-    sums: &mut imbl::OrdMap<HostId, Capacity>,
-    old: Option<(HostId, Capacity)>,
-    new: Option<(HostId, Capacity)>,
-) {
-    if old == new {
-        return;
-    }
-    let mut change = |(host, by): (HostId, Capacity), how: fn(Capacity, Capacity) -> Capacity| {
-        let sum = how(sums.get(&host).copied().unwrap_or_default(), by);
-        if sum == Capacity::default() {
-            sums.remove(&host);
-        } else {
-            sums.insert(host, sum);
-        }
-    };
-    old.into_iter().for_each(|old| change(old, Capacity::minus));
-    new.into_iter().for_each(|new| change(new, Capacity::plus));
 }
 
 fn by_vm(state: &mut State, role: Role) -> &mut imbl::OrdMap<VmId, InstanceId> {

@@ -24,7 +24,7 @@ use crate::{
     rejected::{Reason, Rejected, Violation},
     resource::{Facts, ResourceCommand},
     scope::About,
-    table::Resource,
+    table::{Resource, shift},
 };
 
 /// Who holds a lock. Times are lease time, milliseconds.
@@ -135,12 +135,8 @@ impl Resource for Lock {
     }
 
     fn reindex(state: &mut State, old: Option<&Lock>, new: Option<&Lock>) {
-        if let Some(old) = old {
-            state.indexes.locks_by_end.remove(&(old.ends_ms(), old.key()));
-        }
-        if let Some(new) = new {
-            state.indexes.locks_by_end.insert((new.ends_ms(), new.key()));
-        }
+        let end = |lock: &Lock| (lock.ends_ms(), lock.key());
+        shift(&mut state.indexes.locks_by_end, old.map(end), new.map(end));
     }
 }
 

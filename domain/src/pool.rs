@@ -5,8 +5,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use imbl::OrdMap;
-
 use crate::{
     State,
     host::Room,
@@ -14,6 +12,7 @@ use crate::{
     name::Name,
     rejected::{Reason, Rejected},
     setting::Key,
+    table::Sums,
     vm::Vm,
     volume::{Copies, Place, Volume},
 };
@@ -28,7 +27,7 @@ pub(crate) enum Account {
 }
 
 /// What is booked in pools, MiB.
-pub(crate) type Booked = OrdMap<Account, u64>;
+pub(crate) type Booked = Sums<Account, u64>;
 
 /// A pool under one of its names.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -94,31 +93,16 @@ fn coming(copies: &Copies, size_mib: u64) -> Option<(Account, u64)> {
 
 /// Counts a VM whose row has changed.
 pub(crate) fn vm_changed(booked: &mut Booked, old: Option<&Vm>, new: Option<&Vm>) {
-    tally(booked, old.and_then(Vm::booking), new.and_then(Vm::booking));
+    booked.shift(old.and_then(Vm::booking), new.and_then(Vm::booking));
     let coming = |vm: &Vm| coming(&vm.copies, vm.disks_mib());
-    tally(booked, old.and_then(coming), new.and_then(coming));
+    booked.shift(old.and_then(coming), new.and_then(coming));
 }
 
 /// Counts a volume whose row has changed.
 pub(crate) fn volume_changed(booked: &mut Booked, old: Option<&Volume>, new: Option<&Volume>) {
-    tally(booked, old.and_then(Volume::booking), new.and_then(Volume::booking));
+    booked.shift(old.and_then(Volume::booking), new.and_then(Volume::booking));
     let coming = |volume: &Volume| coming(&volume.copies, volume.size_mib.into());
-    tally(booked, old.and_then(coming), new.and_then(coming));
-}
-
-/// A sum of nothing is not there, so that equal states are equal.
-fn tally(booked: &mut Booked, old: Option<(Account, u64)>, new: Option<(Account, u64)>) {
-    if old == new {
-        return;
-    }
-    let mut change = |(account, by): (Account, u64), how: fn(u64, u64) -> u64| {
-        match how(booked.get(&account).copied().unwrap_or_default(), by) {
-            0 => booked.remove(&account),
-            sum => booked.insert(account, sum),
-        };
-    };
-    old.into_iter().for_each(|old| change(old, u64::saturating_sub));
-    new.into_iter().for_each(|new| change(new, u64::saturating_add));
+    booked.shift(old.and_then(coming), new.and_then(coming));
 }
 
 impl State {
@@ -155,7 +139,7 @@ impl State {
 
     /// What is booked in a pool, and what may come to it since it has this name, MiB.
     fn booked_in(&self, id: PoolId, name: &Name) -> u64 {
-        let booked = |account| self.indexes.pooled.get(&account).copied().unwrap_or_default();
+        let booked = |account| self.indexes.pooled.of(&account);
         booked(Account::Of(id)) + booked(Account::Named(name.clone()))
     }
 

@@ -25,7 +25,7 @@ use crate::{
     rejected::{Reason, Rejected},
     rental::Spend,
     sealed::Sealed,
-    table::Resource,
+    table::{Resource, rename},
 };
 
 /// An account at a cloud.
@@ -103,12 +103,8 @@ impl Resource for Provider {
     }
 
     fn reindex(state: &mut State, old: Option<&Provider>, new: Option<&Provider>) {
-        if let Some(old) = old {
-            state.indexes.provider_names.remove(&old.name);
-        }
-        if let Some(new) = new {
-            state.indexes.provider_names.insert(new.name.clone(), new.id);
-        }
+        let name = |row: &Provider| (row.name.clone(), row.id);
+        rename(&mut state.indexes.provider_names, old.map(name), new.map(name));
     }
 }
 

@@ -18,6 +18,7 @@ use crate::{
     Fence, State,
     id::{ProviderId, VmId},
     name::Name,
+    table::Amount,
 };
 
 /// What a VM allows to be rented for it when machines of our own are full.
@@ -97,8 +98,8 @@ pub struct Allowance {
     pub price_micros_per_hour: u64,
 }
 
-impl Spend {
-    fn with(self, other: Spend) -> Spend {
+impl Amount for Spend {
+    fn plus(self, other: Spend) -> Spend {
         Spend {
             vcpus: self.vcpus.saturating_add(other.vcpus),
             price_micros_per_hour: self
@@ -107,7 +108,7 @@ impl Spend {
         }
     }
 
-    fn without(self, other: Spend) -> Spend {
+    fn minus(self, other: Spend) -> Spend {
         Spend {
             vcpus: self.vcpus.saturating_sub(other.vcpus),
             price_micros_per_hour: self
@@ -171,7 +172,7 @@ impl State {
     /// What is rented from a provider for one project.
     #[must_use]
     pub fn rented_for(&self, provider: ProviderId, project: &Name) -> Spend {
-        self.indexes.rented.get(&(provider, project.clone())).copied().unwrap_or_default()
+        self.indexes.rented.of(&(provider, project.clone()))
     }
 
     /// What is rented from a provider in all.
@@ -179,30 +180,12 @@ impl State {
     pub fn rented_from(&self, provider: ProviderId) -> Spend {
         let from = (provider, Name::first());
         let projects = self.indexes.rented.range(from..).take_while(|((of, _), _)| *of == provider);
-        projects.fold(Spend::default(), |sum, (_, spend)| sum.with(*spend))
+        projects.fold(Spend::default(), |sum, (_, spend)| sum.plus(*spend))
     }
 }
 
 fn offered_as(machine: &str, spot: bool) -> String {
     if spot { format!("{machine} (spot)") } else { machine.to_owned() }
-}
-
-/// Keeps the sums: `old` was rented, `new` is. A sum of nothing is not there, so that equal states are equal.
-pub(crate) fn reindex(state: &mut State, old: Option<&Rental>, new: Option<&Rental>) {
-    if old == new {
-        return;
-    }
-    let mut change = |rental: &Rental, how: fn(Spend, Spend) -> Spend| {
-        let key = (rental.provider, rental.project.clone());
-        let sum = how(state.indexes.rented.get(&key).copied().unwrap_or_default(), rental.spend());
-        if sum == Spend::default() {
-            state.indexes.rented.remove(&key);
-        } else {
-            state.indexes.rented.insert(key, sum);
-        }
-    };
-    old.into_iter().for_each(|old| change(old, Spend::without));
-    new.into_iter().for_each(|new| change(new, Spend::with));
 }
 
 /// A price for people: `0.0416/h`.

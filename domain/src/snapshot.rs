@@ -81,17 +81,12 @@ impl Resource for Snapshot {
     }
 
     fn count_in(state: &State, project: &Name) -> usize {
-        state.indexes.snapshot_counts.get(project).copied().unwrap_or_default()
+        usize::try_from(state.indexes.snapshot_counts.of(project)).unwrap_or(usize::MAX)
     }
 
     fn reindex(state: &mut State, old: Option<&Snapshot>, new: Option<&Snapshot>) {
-        if let Some(row) = old.xor(new) {
-            let count = Snapshot::count_in(state, &row.project);
-            match if new.is_some() { count + 1 } else { count - 1 } {
-                0 => state.indexes.snapshot_counts.remove(&row.project),
-                count => state.indexes.snapshot_counts.insert(row.project.clone(), count),
-            };
-        }
+        let one = |row: &Snapshot| (row.project.clone(), 1);
+        state.indexes.snapshot_counts.shift(old.map(one), new.map(one));
         let ends = |row: &Snapshot| row.taken && row.until_ms > 0;
         let end = |row: &Snapshot| ends(row).then(|| (row.until_ms, row.key()));
         shift(&mut state.indexes.snapshots_by_end, old.and_then(end), new.and_then(end));

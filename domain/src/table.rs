@@ -1,12 +1,14 @@
 //! The traits and types that all resources share.
 
+mod index;
 mod key;
 
+pub(crate) use index::{Amount, ByName, Sums, rename, shift};
 pub use key::RowId;
 
 use std::sync::Arc;
 
-use imbl::{OrdMap, OrdSet};
+use imbl::OrdMap;
 use serde::{Deserialize, Serialize};
 
 use crate::{
@@ -58,20 +60,6 @@ pub trait Resource: Clone + Sized + 'static {
     fn reindex(_state: &mut State, _old: Option<&Self>, _new: Option<&Self>) {}
     /// Says what is to be looked at when the row has changed; `old` and `new` are the row before and after.
     fn follows(_old: Option<&Self>, _new: Option<&Self>, _looks: &mut Looks) {}
-}
-
-/// Keeps an index: what `old` stood for goes, what `new` stands for comes. Nothing is copied where both are the same.
-pub(crate) fn shift<K: Ord + Clone>(index: &mut OrdSet<K>, old: Option<K>, new: Option<K>) {
-    if old == new {
-        return;
-    }
-    if let Some(old) = old {
-        let was = index.remove(&old);
-        debug_assert!(was.is_some(), "an index lacks a row");
-    }
-    if let Some(new) = new {
-        index.insert(new);
-    }
 }
 
 /// One changed row, as it is after the change.

@@ -76,7 +76,7 @@ use crate::{
     image,
     name::Name,
     pool as pools, project,
-    table::{Resource, shift},
+    table::{Resource, rename, shift},
     volume::Copies,
 };
 
@@ -259,13 +259,8 @@ impl Resource for Vm {
             (&vm.project, &vm.name)
         }
         if old.map(name) != new.map(name) {
-            let key = |vm: &Vm| (vm.project.clone(), vm.name.clone());
-            if let Some(old) = old {
-                state.indexes.vm_names.remove(&key(old));
-            }
-            if let Some(new) = new {
-                state.indexes.vm_names.insert(key(new), new.id);
-            }
+            let entry = |vm: &Vm| ((vm.project.clone(), vm.name.clone()), vm.id);
+            rename(&mut state.indexes.vm_names, old.map(entry), new.map(entry));
         }
         project::vm_changed(state, old, new);
         pools::vm_changed(&mut state.indexes.pooled, old, new);

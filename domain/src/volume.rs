@@ -34,10 +34,9 @@ use crate::{
     Revision, State,
     host::{Capacity, Host},
     id::{HostId, PoolId, VmId, VolumeId},
-    instance,
     name::Name,
     pool, project,
-    table::{Resource, shift},
+    table::{Resource, rename, shift},
     vm::{Layer, Plugged},
 };
 
@@ -172,19 +171,11 @@ impl Resource for Volume {
         let name = |row: &Volume| {
             (!row.deleting).then(|| ((row.project.clone(), row.name.clone()), row.id))
         };
-        let (was, is) = (old.and_then(name), new.and_then(name));
-        if was != is {
-            was.map(|(key, _)| state.indexes.volume_names.remove(&key));
-            is.map(|(key, id)| state.indexes.volume_names.insert(key, id));
-        }
+        rename(&mut state.indexes.volume_names, old.and_then(name), new.and_then(name));
         let vm = |row: &Volume| row.attached.map(|attached| (attached.vm, row.id));
         shift(&mut state.indexes.volumes_by_vm, old.and_then(vm), new.and_then(vm));
         state.indexes.file_work.update(old.map(Volume::file_work), new.map(Volume::file_work));
-        instance::tally(
-            &mut state.indexes.used,
-            old.and_then(Volume::takes),
-            new.and_then(Volume::takes),
-        );
+        state.indexes.used.shift(old.and_then(Volume::takes), new.and_then(Volume::takes));
         project::volume_changed(state, old, new);
         pool::volume_changed(&mut state.indexes.pooled, old, new);
     }

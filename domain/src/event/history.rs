@@ -13,7 +13,7 @@ use crate::{
     Revision, State,
     host::Host,
     id::{HostId, InstanceId, OperationId, VmId},
-    instance::{Instance, Role, tally},
+    instance::{Instance, Role},
     operation::Operation,
     table::Row,
     vm::Vm,
@@ -249,12 +249,12 @@ impl<'a> History<'a> {
     fn restore_usage(&self, state: &mut State, host: HostId, revision: Revision) {
         for instance in self.state.instances_on(host) {
             state.indexes.instances_by_host.remove(&(host, instance.id));
-            tally(&mut state.indexes.used, Some((host, instance.booked)), None);
+            state.indexes.used.shift(Some((host, instance.booked)), None);
         }
         for instance in self.existing(self.instances_by_host.get(&host), revision) {
             state.instances.insert(instance.id, instance.clone());
             state.indexes.instances_by_host.insert((host, instance.id));
-            tally(&mut state.indexes.used, None, Some((host, instance.booked)));
+            state.indexes.used.shift(None, Some((host, instance.booked)));
         }
     }
 }

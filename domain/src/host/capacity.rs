@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::vm::VmSpec;
+use crate::{table::Amount, vm::VmSpec};
 
 /// Amounts of what is shared out.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -81,5 +81,14 @@ impl Capacity {
             memory_mib: self.memory_mib.saturating_sub(other.memory_mib),
             disk_mib: self.disk_mib.saturating_sub(other.disk_mib),
         }
+    }
+}
+
+impl Amount for Capacity {
+    fn plus(self, other: Capacity) -> Capacity {
+        Capacity::plus(self, other)
+    }
+    fn minus(self, other: Capacity) -> Capacity {
+        Capacity::minus(self, other)
     }
 }

@@ -83,6 +83,6 @@ impl State {
     /// What the instances on `host` take that may be made anew elsewhere.
     #[must_use]
     pub fn movable_on(&self, host: HostId) -> Capacity {
-        self.indexes.movable.get(&host).copied().unwrap_or_default()
+        self.indexes.movable.of(&host)
     }
 }

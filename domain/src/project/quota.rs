@@ -9,6 +9,7 @@ use crate::{
     name::Name,
     operation::Kind,
     rejected::{Reason, Rejected},
+    table::Amount,
     vm::Vm,
     volume::Volume,
 };

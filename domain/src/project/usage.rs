@@ -1,8 +1,15 @@
 //! What projects use. It is an index over the rows of VMs, instances and operations, so that it cannot drift from them.
 
 use crate::{
-    State, host::Capacity, id::VmId, instance::Instance, name::Name, operation::Operation,
-    table::Resource, vm::Vm, volume::Volume,
+    State,
+    host::Capacity,
+    id::VmId,
+    instance::Instance,
+    name::Name,
+    operation::Operation,
+    table::{Amount, Resource},
+    vm::Vm,
+    volume::Volume,
 };
 
 /// What a project uses.
@@ -41,14 +48,6 @@ impl Usage {
         Usage { disk_mib: volume.size_mib.into(), ..Usage::default() }
     }
 
-    pub(super) fn plus(self, other: Usage) -> Usage {
-        self.with(other, u64::saturating_add)
-    }
-
-    pub(super) fn minus(self, other: Usage) -> Usage {
-        self.with(other, u64::saturating_sub)
-    }
-
     fn with(self, other: Usage, how: fn(u64, u64) -> u64) -> Usage {
         Usage {
             vms: how(self.vms, other.vms),
@@ -60,11 +59,20 @@ impl Usage {
     }
 }
 
+impl Amount for Usage {
+    fn plus(self, other: Usage) -> Usage {
+        self.with(other, u64::saturating_add)
+    }
+    fn minus(self, other: Usage) -> Usage {
+        self.with(other, u64::saturating_sub)
+    }
+}
+
 impl State {
     /// What a project uses.
     #[must_use]
     pub fn usage_of(&self, project: &Name) -> Usage {
-        self.indexes.usage.get(project).copied().unwrap_or_default()
+        self.indexes.usage.of(project)
     }
 
     /// What the VM's instance has booked.
@@ -81,7 +89,7 @@ pub(crate) fn vm_changed(state: &mut State, old: Option<&Vm>, new: Option<&Vm>) 
     }
     let booked = new.or(old).map(|vm| state.booked(vm.id)).unwrap_or_default();
     let uses = |vm: &Vm| (vm.project.clone(), Usage::of(vm, booked));
-    shift(state, old.map(uses), new.map(uses));
+    state.indexes.usage.shift(old.map(uses), new.map(uses));
 }
 
 /// Counts a VM whose instance had booked so much.
@@ -92,7 +100,7 @@ pub(crate) fn booking_changed(state: &mut State, vm: VmId, old: Capacity) {
     }
     let Some(vm) = state.vms.get(&vm).cloned() else { return };
     let uses = |booked| Some((vm.project.clone(), Usage::of(&vm, booked)));
-    shift(state, uses(old), uses(new));
+    state.indexes.usage.shift(uses(old), uses(new));
 }
 
 /// What a VM had booked before the row `old` changed, while the index of instances is still as it was.
@@ -105,7 +113,7 @@ pub(crate) fn booked_before(state: &State, vm: VmId, old: Option<&Instance>) -> 
 /// Counts a volume whose row has changed.
 pub(crate) fn volume_changed(state: &mut State, old: Option<&Volume>, new: Option<&Volume>) {
     let uses = |volume: &Volume| Some((volume.project()?.clone(), Usage::of_volume(volume)));
-    shift(state, old.and_then(uses), new.and_then(uses));
+    state.indexes.usage.shift(old.and_then(uses), new.and_then(uses));
 }
 
 /// Counts an operation that began, or ended.
@@ -119,22 +127,5 @@ pub(crate) fn operation_changed(
         let project = operation.project().filter(|_| counts)?;
         Some((project.clone(), ONE_OPERATION))
     };
-    shift(state, old.and_then(uses), new.and_then(uses));
-}
-
-/// `old` was used, `new` is. A project that uses nothing is not there, so that equal states are equal.
-fn shift(state: &mut State, old: Option<(Name, Usage)>, new: Option<(Name, Usage)>) {
-    if old == new {
-        return;
-    }
-    let mut change = |(project, by): (Name, Usage), how: fn(Usage, Usage) -> Usage| {
-        let sum = how(state.usage_of(&project), by);
-        if sum == Usage::default() {
-            state.indexes.usage.remove(&project);
-        } else {
-            state.indexes.usage.insert(project, sum);
-        }
-    };
-    old.into_iter().for_each(|old| change(old, Usage::minus));
-    new.into_iter().for_each(|new| change(new, Usage::plus));
+    state.indexes.usage.shift(old.and_then(uses), new.and_then(uses));
 }

@@ -6,6 +6,7 @@ use crate::{
     host::{Host, Zone},
     provider::{Currency, Provider},
     region::Offer,
+    table::Amount,
     vm::Vm,
 };
 
@@ -73,8 +74,8 @@ impl State {
         let own = self.instance_of(vm.id).and_then(|instance| instance.rental.as_deref());
         let own = own.filter(|rental| rental.provider == provider.id).map(Rental::spend);
         let own = own.unwrap_or_default();
-        let project = self.rented_for(provider.id, &vm.project).without(own);
-        let all = self.rented_from(provider.id).without(own);
+        let project = self.rented_for(provider.id, &vm.project).minus(own);
+        let all = self.rented_from(provider.id).minus(own);
         let (currency, now_ms) = (&self.currency(), self.now_ms);
         let here = self.instance_of(vm.id).filter(|instance| instance.host == host.id);
         // Offers that were read before protocol 6 have no disks.
@@ -162,11 +163,11 @@ impl Terms<'_> {
             return Some(format!("out of machines of type {offered}"));
         }
         let wanted = Spend { vcpus: offer.vcpus, price_micros_per_hour: price };
-        let (all, limit) = (self.all.with(wanted), self.provider.limit);
+        let (all, limit) = (self.all.plus(wanted), self.provider.limit);
         if all.vcpus > limit.vcpus || all.price_micros_per_hour > limit.price_micros_per_hour {
             return Some(format!("at provider {}, whose limit is reached", self.provider.name));
         }
-        let project = self.project.with(wanted).price_micros_per_hour;
+        let project = self.project.plus(wanted).price_micros_per_hour;
         (project > self.allowance.price_micros_per_hour).then(|| {
             format!("at provider {}, where the project's limit is reached", self.provider.name)
         })

@@ -13,13 +13,14 @@ use crate::{
     project::Usage,
     rental::Spend,
     snapshot::SnapshotKey,
+    table::{ByName, Sums},
     vm::{LabelIndex, Layer, Mac},
     volume::FileWork,
 };
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Indexes {
-    pub(crate) vm_names: OrdMap<(Name, Name), VmId>,
+    pub(crate) vm_names: ByName<(Name, Name), VmId>,
     pub(crate) vms_by_image: OrdSet<(ImageId, VmId)>,
     pub(crate) unplaced: OrdSet<VmId>,
     pub(crate) vm_labels: LabelIndex,
@@ -29,24 +30,24 @@ pub(crate) struct Indexes {
     pub(crate) macs: OrdSet<(Mac, VmId)>,
     /// VMs that are still to be made from another VM's snapshot, by that.
     pub(crate) clones: OrdSet<(VmId, Layer, VmId)>,
-    pub(crate) volume_names: OrdMap<(Name, Name), VolumeId>,
+    pub(crate) volume_names: ByName<(Name, Name), VolumeId>,
     pub(crate) volumes_by_vm: OrdSet<(VmId, VolumeId)>,
     /// What is booked in pools.
     pub(crate) pooled: pool::Booked,
     pub(crate) file_work: FileWork,
-    /// The number of snapshots in each project that has any.
-    pub(crate) snapshot_counts: OrdMap<Name, usize>,
+    /// The number of snapshots in each project.
+    pub(crate) snapshot_counts: Sums<Name, u64>,
     pub(crate) snapshots_by_end: OrdSet<(u64, SnapshotKey)>,
     pub(crate) instances_by_vm: OrdMap<VmId, InstanceId>,
     pub(crate) spares_by_vm: OrdMap<VmId, InstanceId>,
     pub(crate) instances_by_host: OrdSet<(HostId, InstanceId)>,
-    pub(crate) used: OrdMap<HostId, Capacity>,
-    pub(crate) movable: OrdMap<HostId, Capacity>,
-    pub(crate) host_names: OrdMap<Name, HostId>,
-    pub(crate) image_names: OrdMap<(Option<Name>, Name), ImageId>,
-    pub(crate) provider_names: OrdMap<Name, ProviderId>,
+    pub(crate) used: Sums<HostId, Capacity>,
+    pub(crate) movable: Sums<HostId, Capacity>,
+    pub(crate) host_names: ByName<Name, HostId>,
+    pub(crate) image_names: ByName<(Option<Name>, Name), ImageId>,
+    pub(crate) provider_names: ByName<Name, ProviderId>,
     /// What is rented from providers for projects.
-    pub(crate) rented: OrdMap<(ProviderId, Name), Spend>,
+    pub(crate) rented: Sums<(ProviderId, Name), Spend>,
     pub(crate) operations_open: OrdSet<(u64, OperationId)>,
     pub(crate) operations_ended: OrdSet<(Revision, OperationId)>,
     /// By the VMs that they are of.
@@ -57,5 +58,5 @@ pub(crate) struct Indexes {
     pub(crate) queues: OrdMap<Class, Queue>,
     pub(crate) operations_by_host: OrdSet<(HostId, OperationId)>,
     /// What projects use.
-    pub(crate) usage: OrdMap<Name, Usage>,
+    pub(crate) usage: Sums<Name, Usage>,
 }
