@@ -191,8 +191,7 @@ fn create(draft: &mut Draft, new: Credential) -> Result<(), Rejected> {
     }
     let mut others = state.credentials.values().filter(|other| !other.revoked);
     if others.any(|other| other.name == new.name && other.scope == new.scope) {
-        let message = format!("credential {} exists already; choose another name", new.name);
-        return Err(Rejected::new(Reason::NameTaken, message));
+        return Err(Rejected::taken(Credential::KIND, &new.name));
     }
     sweep(draft);
     // Root on a node needs emergency access when nothing else works.

@@ -9,7 +9,7 @@ use crate::{
     follow::Consequence,
     limit::{self, PLACE_BYTES_MAX},
     name::Name,
-    rejected::{Reason, Rejected, Violation},
+    rejected::{Rejected, Violation},
     resource::{Facts, ResourceCommand},
     sealed::Sealed,
     table::Resource,
@@ -109,20 +109,14 @@ impl ResourceCommand for IssuerCommand {
             IssuerCommand::Create(new) => {
                 let state = draft.state();
                 if state.issuers.contains_key(&new.name) {
-                    let message =
-                        format!("issuer {} exists already; choose another name", new.name);
-                    return Err(Rejected::new(Reason::NameTaken, message));
+                    return Err(Rejected::taken(Issuer::KIND, &new.name));
                 }
                 draft.room_for("issuers", state.issuers.len(), limit::ISSUERS_MAX)?;
                 put(draft, *new, None)
             }
             IssuerCommand::Update(new) => {
                 let old = existing(draft.state(), &new.name)?.clone();
-                if new.revision != old.revision {
-                    let message =
-                        format!("issuer {} has changed since you read it; read it again", old.name);
-                    return Err(Rejected::new(Reason::EtagMismatch, message));
-                }
+                Rejected::if_changed(Issuer::KIND, &old.name, old.revision, Some(new.revision))?;
                 put(draft, Issuer { url: old.url.clone(), ..*new }, old.client_secret.as_ref())
             }
             IssuerCommand::Delete { name } => {

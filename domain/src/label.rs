@@ -57,6 +57,11 @@ impl From<Name> for LabelKey {
     }
 }
 
+/// Whether `labels` has each of `wanted`, with the same value.
+pub(crate) fn has_all(labels: &Labels, wanted: &Labels) -> bool {
+    wanted.iter().all(|(key, value)| labels.get(key) == Some(value))
+}
+
 /// The feature that these keys need, if one of them is not a name.
 pub(crate) fn feature<'a>(keys: impl IntoIterator<Item = &'a LabelKey>) -> Option<Feature> {
     keys.into_iter().any(|key| Name::new(key.as_str()).is_err()).then_some(Feature::LabelKeys)

@@ -17,7 +17,7 @@ use crate::{
     resource::{Facts, ResourceCommand},
     setting::Key,
     table::Resource,
-    vm::Vm,
+    vm::{Selector, Vm},
 };
 
 /// A migration policy.
@@ -82,8 +82,7 @@ impl Resource for MigrationPolicy {
 
 impl MigrationPolicy {
     fn applies_to(&self, vm: &Vm) -> bool {
-        self.project.as_ref().is_none_or(|project| *project == vm.project)
-            && self.labels.iter().all(|(label, value)| vm.spec.labels.get(label) == Some(value))
+        Selector { project: self.project.as_ref(), labels: &self.labels }.selects(vm)
     }
 
     /// The greatest of those that apply is the one that counts.
@@ -146,11 +145,8 @@ fn check(
         return Err(Rejected::not_found("project", project));
     }
     let mut violations = Vec::new();
-    let mut within = |field: &str, value: u64, min: u64, max: u64| {
-        if !(min..=max).contains(&value) {
-            let message = format!("is {value}; it must be {min} to {max}");
-            violations.push(Violation::new(field, message));
-        }
+    let mut within = |field: &str, value: u64, min, max| {
+        violations.extend(Violation::unless_within(field, value, min..=max));
     };
     let copy = &terms.copy;
     let most_ms = u64::from(limit::DOWNTIME_MS_MAX);

@@ -1,8 +1,10 @@
 //! Refusals. Their reasons are part of the contract: clients match on them, so they never change.
 
+use std::{fmt::Display, ops::RangeInclusive};
+
 use serde::{Deserialize, Serialize};
 
-use crate::limit;
+use crate::{Revision, limit, name::Name};
 
 /// What kind of refusal it is; the API turns it into a status code.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -213,6 +215,19 @@ impl Violation {
         let clip = |text: &str| limit::clip_to(text, limit::VIOLATION_BYTES_MAX);
         Violation { field: clip(&field.into()), message: clip(&message.into()) }
     }
+
+    /// Returns a problem of `field` unless its value is within the range.
+    pub(crate) fn unless_within<T>(
+        field: &str,
+        value: T,
+        range: RangeInclusive<T>,
+    ) -> Option<Violation>
+    where
+        T: PartialOrd + Display,
+    {
+        let message = || format!("is {value}; it must be {} to {}", range.start(), range.end());
+        (!range.contains(&value)).then(|| Violation::new(field, message()))
+    }
 }
 
 /// A refused command. Nothing was changed.
@@ -237,8 +252,37 @@ impl Rejected {
 
     /// Nothing called `name` exists.
     #[must_use]
-    pub fn not_found(noun: &str, name: impl std::fmt::Display) -> Rejected {
+    pub fn not_found(noun: &str, name: impl Display) -> Rejected {
         Rejected::new(Reason::NotFound, format!("there is no {noun} {name}"))
+    }
+
+    /// Another object has the name. For names within a project, see [`Rejected::taken_in`].
+    pub(crate) fn taken(kind: &str, name: &Name) -> Rejected {
+        Rejected::new(
+            Reason::NameTaken,
+            format!("{kind} {name} exists already; choose another name"),
+        )
+    }
+
+    /// Another object of the project has the name.
+    pub(crate) fn taken_in(project: &Name, kind: &str, name: &Name) -> Rejected {
+        let message =
+            format!("{kind} {name} exists already in project {project}; choose another name");
+        Rejected::new(Reason::NameTaken, message)
+    }
+
+    /// Refuses if the client sent an etag that is not the row's revision.
+    pub(crate) fn if_changed(
+        kind: &str,
+        name: &Name,
+        revision: Revision,
+        etag: Option<Revision>,
+    ) -> Result<(), Rejected> {
+        if etag.is_none_or(|etag| etag == revision) {
+            return Ok(());
+        }
+        let message = format!("{kind} {name} has changed since you read it; read it again");
+        Err(Rejected::new(Reason::EtagMismatch, message))
     }
 
     /// Refuses when there are violations.

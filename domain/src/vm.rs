@@ -23,6 +23,7 @@ mod phase;
 mod pool;
 mod reference;
 mod relocate;
+mod selector;
 mod spec;
 mod take_back;
 mod update;
@@ -60,6 +61,7 @@ pub(crate) use pool::{
 };
 pub(crate) use reference::Reference;
 pub(crate) use relocate::{any_copy_may_count, copy_removed, disks_copied, give_up_move, way};
+pub(crate) use selector::Selector;
 pub use spec::{Disk, Failover, Network, Nic, RunPolicy, VmSpec, default_priority};
 pub(crate) use take_back::{may_take_back, take_back};
 pub use user_data::UserData;

@@ -7,11 +7,8 @@ use crate::{
 };
 
 pub(super) fn check(spec: &VmSpec, violations: &mut Vec<Violation>) {
-    let mut within = |field: &str, value: u32, min: u32, max: u32| {
-        if !(min..=max).contains(&value) {
-            let message = format!("is {value}; it must be {min} to {max}");
-            violations.push(Violation::new(field, message));
-        }
+    let mut within = |field: &str, value: u32, min, max| {
+        violations.extend(Violation::unless_within(field, value, min..=max));
     };
     within("spec.vcpus", spec.vcpus, 1, limit::VCPUS_MAX);
     within("spec.memory_mib", spec.memory_mib, limit::MEMORY_MIB_MIN, limit::MEMORY_MIB_MAX);

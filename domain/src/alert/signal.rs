@@ -8,12 +8,12 @@ use super::{Rule, Subject};
 use crate::{
     Feature, State,
     host::{Host, Room, Schedule},
-    label::Labels,
+    label::has_all,
     name::Name,
     node::Condition,
     operation::Class,
     provider::Provider,
-    vm::{Desired, Phase, Vm, is_down_with_host},
+    vm::{Desired, Phase, Selector, Vm, is_down_with_host},
 };
 
 /// What a rule looks at: a whole number for each subject.
@@ -237,15 +237,10 @@ pub(super) fn find(state: &State, rule: &Rule, wall_ms: u64) -> Vec<Found> {
         let known = state.nodes.keys().filter_map(|node| Some((*node, state.condition_of(*node)?)));
         known.map(|(node, condition)| (Subject::Node(node), value(condition))).collect()
     };
-    let has_labels =
-        |labels: &Labels| rule.labels.iter().all(|(label, value)| labels.get(label) == Some(value));
     match rule.signal {
         Signal::VmDown | Signal::VmRunning => {
-            let vms = state.vms.values().filter(|vm| {
-                rule.project.as_ref().is_none_or(|project| *project == vm.project)
-                    && has_labels(&vm.spec.labels)
-                    && !vm.deleting
-            });
+            let selector = Selector { project: rule.project.as_ref(), labels: &rule.labels };
+            let vms = state.vms.values().filter(|vm| selector.selects(vm) && !vm.deleting);
             let runs = |vm: &Vm| {
                 let phase = state.phase(vm);
                 matches!(
@@ -262,7 +257,8 @@ pub(super) fn find(state: &State, rule: &Rule, wall_ms: u64) -> Vec<Found> {
         }
         Signal::HostUp => {
             // Zones are never lost: they have a signal of their own.
-            let is_own = |host: &&Arc<Host>| host.zone().is_none() && has_labels(&host.labels);
+            let is_own =
+                |host: &&Arc<Host>| host.zone().is_none() && has_all(&host.labels, &rule.labels);
             let hosts = state.hosts.values().filter(is_own);
             let is_up = |host: &Host| i64::from(host.is_reachable());
             hosts.map(|host| (Subject::Host(host.id), is_up(host))).collect()

@@ -91,8 +91,7 @@ fn take_up(draft: &mut Draft, grant: Grant) -> Result<(), Rejected> {
     let old = state.hosts.get(&grant.host).cloned();
     let holder = state.host_named(&grant.name).map(|host| host.id);
     if holder.is_some_and(|id| id != grant.host) {
-        let message = format!("a host named {} exists already; choose another name", grant.name);
-        return Err(Rejected::new(Reason::NameTaken, message));
+        return Err(Rejected::taken("a host named", &grant.name));
     }
     if old.is_none() {
         // A zone has nothing of its own. One that is gone, with its provider, must not come back as a machine.

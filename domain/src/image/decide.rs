@@ -36,8 +36,7 @@ fn create(draft: &mut Draft, image: Image) -> Result<(), Rejected> {
         return Err(Rejected::not_found(Project::KIND, project));
     }
     if state.indexes.image_names.contains_key(&(image.project.clone(), image.name.clone())) {
-        let message = format!("image {} exists already; choose another name", image.name);
-        return Err(Rejected::new(Reason::NameTaken, message));
+        return Err(Rejected::taken(Image::KIND, &image.name));
     }
     project::room_for::<Image>(draft, image.project.as_ref(), "images", limit::IMAGES_MAX)?;
     let mut parts: Vec<Part> = image.files.iter().map(|file| file.part).collect();

@@ -16,19 +16,14 @@ pub(super) fn decide(draft: &mut Draft, command: ProjectCommand) -> Result<(), R
     match command {
         ProjectCommand::Create { name } => {
             if draft.state().projects.contains_key(&name) {
-                let message = format!("project {name} exists already; choose another name");
-                return Err(Rejected::new(Reason::NameTaken, message));
+                return Err(Rejected::taken(Project::KIND, &name));
             }
             draft.reply_object(Project::KIND, &name);
             make(draft, name)
         }
         ProjectCommand::Update { name, quota, offers, isolated, etag } => {
             let old = existing(draft.state(), &name)?;
-            if etag.is_some_and(|etag| etag != old.revision) {
-                let message =
-                    format!("project {name} has changed since you read it; read it again");
-                return Err(Rejected::new(Reason::EtagMismatch, message));
-            }
+            Rejected::if_changed(Project::KIND, &name, old.revision, etag)?;
             let mut providers = offers.iter().flat_map(|offers| offers.providers.keys());
             let known = &draft.state().indexes.provider_names;
             if let Some(unknown) = providers.find(|name| !known.contains_key(*name)) {

@@ -39,11 +39,7 @@ pub(super) fn decide(draft: &mut Draft, command: ProviderCommand) -> Result<(), 
         }
         ProviderCommand::Update { provider, credentials, limit, etag } => {
             let old = existing(draft.state(), provider)?;
-            if etag.is_some_and(|etag| etag != old.revision) {
-                let message =
-                    format!("provider {} has changed since you read it; read it again", old.name);
-                return Err(Rejected::new(Reason::EtagMismatch, message));
-            }
+            Rejected::if_changed(Provider::KIND, &old.name, old.revision, etag)?;
             let mut new = Provider::clone(old);
             if let Some(credentials) = credentials {
                 credentials.check(draft.state())?;
@@ -106,8 +102,7 @@ fn put(draft: &mut Draft, provider: Provider) {
 fn create(draft: &mut Draft, row: Provider, zones: Vec<NewZone>) -> Result<(), Rejected> {
     let state = draft.state();
     if state.provider_named(&row.name).is_some() {
-        let message = format!("provider {} exists already; choose another name", row.name);
-        return Err(Rejected::new(Reason::NameTaken, message));
+        return Err(Rejected::taken(Provider::KIND, &row.name));
     }
     row.credentials.check(state)?;
     draft.room_for("providers", state.providers.len(), limit::PROVIDERS_MAX)?;
@@ -139,8 +134,7 @@ fn create(draft: &mut Draft, row: Provider, zones: Vec<NewZone>) -> Result<(), R
             return Err(Rejected::new(Reason::NameTaken, message));
         }
         if state.host_named(&zone.name).is_some() {
-            let message = format!("a host named {} exists already; choose another name", zone.name);
-            return Err(Rejected::new(Reason::NameTaken, message));
+            return Err(Rejected::taken("a host named", &zone.name));
         }
     }
     draft.then(Consequence::ZonesAdded(row.id, row.name.clone(), row.kind.clone(), zones));

@@ -14,7 +14,7 @@ use crate::{
     host::Host,
     id::{HostId, VmId},
     instance::Role,
-    label::{LabelKey, Labels},
+    label::{LabelKey, Labels, has_all},
     name::Name,
 };
 
@@ -180,8 +180,7 @@ impl Affinity {
 
 /// Whether a VM has all of some labels. No labels are nobody's.
 fn matches(labels: &Labels, vm: &Vm) -> bool {
-    !labels.is_empty()
-        && labels.iter().all(|(label, value)| vm.spec.labels.get(label) == Some(value))
+    !labels.is_empty() && has_all(&vm.spec.labels, labels)
 }
 
 /// The hosts on which these VMs are or are about to be, sorted by the VMs' names.

@@ -96,8 +96,7 @@ fn make(
     let state = draft.state();
     let offers = project::offers(draft, &project)?;
     if state.vm_named(&project, &name).is_some() {
-        let message = format!("VM {name} exists already in project {project}; choose another name");
-        return Err(Rejected::new(Reason::NameTaken, message));
+        return Err(Rejected::taken_in(&project, "VM", &name));
     }
     project::room_for::<Vm>(
         draft,
@@ -165,12 +164,7 @@ fn make(
 /// The VM, unless it is on its way out or was changed since `etag`.
 pub(crate) fn existing(draft: &Draft, id: VmId, etag: Option<Revision>) -> Result<Vm, Rejected> {
     let vm = draft.state().vms.get(&id).ok_or_else(|| Rejected::not_found("VM", id))?;
-    if let Some(etag) = etag
-        && etag != vm.revision
-    {
-        let message = format!("VM {} has changed since you read it; read it again", vm.name);
-        return Err(Rejected::new(Reason::EtagMismatch, message));
-    }
+    Rejected::if_changed("VM", &vm.name, vm.revision, etag)?;
     if vm.deleting {
         return Err(Rejected::new(Reason::VmDeleting, format!("VM {} is being deleted", vm.name)));
     }

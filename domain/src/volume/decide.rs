@@ -83,10 +83,7 @@ fn create(draft: &mut Draft, volume: Volume) -> Result<(), Rejected> {
     }
     Rejected::unless_empty(violations)?;
     if state.volume_named(&volume.project, &volume.name).is_some() {
-        let (name, project) = (&volume.name, &volume.project);
-        let message =
-            format!("volume {name} exists already in project {project}; choose another name");
-        return Err(Rejected::new(Reason::NameTaken, message));
+        return Err(Rejected::taken_in(&volume.project, "volume", &volume.name));
     }
     project::room_for::<Volume>(draft, Some(&volume.project), "volumes", limit::VOLUMES_MAX)?;
     project::room_for_volume(state, &volume)?;
@@ -307,11 +304,7 @@ pub(super) fn existing(
 fn known(state: &State, id: VolumeId, etag: Option<Revision>) -> Result<Arc<Volume>, Rejected> {
     let volume = state.volumes.get(&id).filter(|row| !row.deleting);
     let volume = volume.ok_or_else(|| Rejected::not_found("volume", id))?;
-    if etag.is_some_and(|etag| etag != volume.revision) {
-        let message =
-            format!("volume {} has changed since you read it; read it again", volume.name);
-        return Err(Rejected::new(Reason::EtagMismatch, message));
-    }
+    Rejected::if_changed("volume", &volume.name, volume.revision, etag)?;
     Ok(volume.clone())
 }
 
