@@ -12,7 +12,7 @@ use crate::{
     cluster::{Cluster, Mark},
     envelope::Outcome,
     event::{Change, RowKey},
-    follow::{Consequence, Look, Looks},
+    follow::{Consequence, Recheck, RecheckQueue},
     host::Lease,
     id::{HostId, NodeId, OperationId, VmId},
     name::Name,
@@ -39,7 +39,7 @@ pub struct Draft {
     /// What rules want of others' rows, in order.
     consequences: VecDeque<Consequence>,
     /// What may follow from what has changed.
-    looks: Looks,
+    rechecks: RecheckQueue,
     /// See [`Event::projects`](crate::event::Event::projects).
     projects: Vec<(RowKey, Name)>,
     changed: bool,
@@ -58,7 +58,7 @@ impl Draft {
             touched: BTreeMap::new(),
             rule: None,
             consequences: VecDeque::new(),
-            looks: Looks::new(),
+            rechecks: RecheckQueue::new(),
             projects: Vec::new(),
             changed: false,
             outcome,
@@ -125,7 +125,7 @@ impl Draft {
         let key = row.key();
         let old = R::table_mut(self.change()).insert(key.clone(), row.clone());
         R::reindex(self.change(), old.as_deref(), Some(&row));
-        R::follows(old.as_deref(), Some(&row), &mut self.looks);
+        R::rechecks(old.as_deref(), Some(&row), &mut self.rechecks);
         self.touch(R::change(Row::Put(row)));
     }
 
@@ -134,7 +134,7 @@ impl Draft {
         self.expect_own::<R>();
         let Some(old) = R::table_mut(self.change()).remove(&key) else { return };
         R::reindex(self.change(), Some(&old), None);
-        R::follows(Some(&old), None, &mut self.looks);
+        R::rechecks(Some(&old), None, &mut self.rechecks);
         let removed = R::change(Row::Delete(key));
         if self.state.has(Feature::EventProjects)
             && removed.project().is_none()
@@ -187,19 +187,19 @@ impl Draft {
         self.consequences.pop_front()
     }
 
-    /// Has something looked at whose own row has not changed.
-    pub(crate) fn look(&mut self, look: Look) {
-        self.looks.insert(look);
+    /// Queues a recheck of something whose own row has not changed.
+    pub(crate) fn recheck(&mut self, recheck: Recheck) {
+        self.rechecks.insert(recheck);
     }
 
-    /// Has something not looked at again.
-    pub(crate) fn overlook(&mut self, look: Look) {
-        self.looks.remove(&look);
+    /// Removes a key from the recheck queue.
+    pub(crate) fn cancel_recheck(&mut self, recheck: Recheck) {
+        self.rechecks.remove(&recheck);
     }
 
-    /// What is to be looked at next.
-    pub(crate) fn next_look(&mut self) -> Option<Look> {
-        self.looks.pop_first()
+    /// Takes the next recheck from the queue.
+    pub(crate) fn next_recheck(&mut self) -> Option<Recheck> {
+        self.rechecks.pop_first()
     }
 
     /// These VMs are to be told to watchers although their rows do not change.

@@ -1,11 +1,11 @@
 //! What follows from what has changed: the one step after the rules of a command.
 //!
 //! A rule writes what was asked or seen into its own noun's rows, and nothing else. What it wants of others' rows it says
-//! as a `Consequence`. Each row that is written says what is to be looked at again, and this goes on until nothing
-//! follows. Looks have a fixed order, so every node gets the same.
+//! as a `Consequence`. Each row that is written queues rechecks, and these run until nothing
+//! follows. Rechecks have a fixed order, so every node gets the same.
 //!
 //! ```text
-//!  command ─► rule ─► own rows, consequences ─► rows ─► looks ─► rows ─► … ─► nothing more ─► workers are handed out
+//!  command ─► rule ─► own rows, consequences ─► rows ─► rechecks ─► rows ─► … ─► nothing more ─► workers are handed out
 //! ```
 //!
 //! A command with many rows, such as the reports of a node, is as many small commands: each is followed by itself.
@@ -22,11 +22,11 @@ use crate::{
     operation, vm,
 };
 
-/// Something that may have consequences. The least goes first.
+/// The key of something to evaluate again after a change. The least runs first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Look {
+pub enum Recheck {
     /// A host became reachable or unreachable, or was taken up again.
-    Heard(HostId),
+    HostReachability(HostId),
     /// It became known that guests of a host have ended.
     Ended(HostId),
     /// The VM has an instance on another host, or an operation that was not under way: can that be worked on?
@@ -37,11 +37,11 @@ pub enum Look {
     Pools,
 }
 
-/// What is still to be looked at.
-pub type Looks = BTreeSet<Look>;
+/// The pending rechecks, in order.
+pub type RecheckQueue = BTreeSet<Recheck>;
 
-/// More looks than that in a row mean two rules that undo each other.
-const LOOKS_MAX: usize = 10_000_000;
+/// More rechecks than this in a row mean that two handlers undo each other.
+const RECHECKS_MAX: usize = 10_000_000;
 
 /// Does what rules have said, then goes over what was touched until nothing follows.
 ///
@@ -52,22 +52,22 @@ pub(crate) fn follow(draft: &mut Draft) {
         while let Some(next) = draft.next_consequence() {
             next.carry_out(draft);
         }
-        look_again(draft);
+        run_rechecks(draft);
     });
 }
 
-fn look_again(draft: &mut Draft) {
-    for _ in 0..LOOKS_MAX {
-        match draft.next_look() {
-            Some(Look::Heard(host)) => host::heard(draft, host),
-            Some(Look::Ended(host)) => host::guests_ended(draft, host),
-            Some(Look::Pools) => vm::clear_pools(draft),
-            Some(Look::Place(vm)) => operation::begin(draft, vm),
-            Some(Look::Vm(vm)) => {
+fn run_rechecks(draft: &mut Draft) {
+    for _ in 0..RECHECKS_MAX {
+        match draft.next_recheck() {
+            Some(Recheck::HostReachability(host)) => host::heard(draft, host),
+            Some(Recheck::Ended(host)) => host::guests_ended(draft, host),
+            Some(Recheck::Pools) => vm::clear_pools(draft),
+            Some(Recheck::Place(vm)) => operation::begin(draft, vm),
+            Some(Recheck::Vm(vm)) => {
                 settle(draft, vm);
                 if !draft.state().has(Feature::EagerRechecks) {
                     // Protocol 4 takes one step of a migration for each report.
-                    draft.overlook(Look::Vm(vm));
+                    draft.cancel_recheck(Recheck::Vm(vm));
                 }
             }
             None => return,

@@ -48,7 +48,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     Draft, Fence, Revision, State,
-    follow::{Look, Looks},
+    follow::{Recheck, RecheckQueue},
     id::{HostId, NodeId, OperationId, VmId},
     instance,
     label::Labels,
@@ -133,18 +133,18 @@ impl Resource for Host {
         0
     }
 
-    fn follows(old: Option<&Host>, new: Option<&Host>, looks: &mut Looks) {
+    fn rechecks(old: Option<&Host>, new: Option<&Host>, queue: &mut RecheckQueue) {
         let Some(host) = new.or(old) else { return };
         let lease = |host: &Host| (host.status, host.fence);
         if old.map(lease) != new.map(lease) {
-            looks.insert(Look::Heard(host.id));
+            queue.insert(Recheck::HostReachability(host.id));
         }
         let pools = |host: &Host| (host.fence, host.pools().clone());
         if old.map(pools) != new.map(pools) {
-            looks.insert(Look::Pools);
+            queue.insert(Recheck::Pools);
         }
         if new.is_some_and(|new| new.ended() > old.and_then(Host::ended)) {
-            looks.insert(Look::Ended(host.id));
+            queue.insert(Recheck::Ended(host.id));
         }
     }
 
@@ -176,7 +176,7 @@ impl State {
 /// Takes the lease of a host away at once.
 pub(crate) fn lose(draft: &mut Draft, id: HostId) {
     draft.revoke_lease(id);
-    draft.look(Look::Heard(id));
+    draft.recheck(Recheck::HostReachability(id));
     if let Some(host) = draft.state().hosts.get(&id) {
         let was_known = host.knows_its_guests();
         let host = Host { status: host.kind.silent(), ..Host::clone(host) };
@@ -208,8 +208,8 @@ pub(crate) fn heard(draft: &mut Draft, id: HostId) {
         instance::withdraw_unprepared(draft, id);
     }
     for vm in vms {
-        draft.look(Look::Place(vm));
-        draft.look(Look::Vm(vm));
+        draft.recheck(Recheck::Place(vm));
+        draft.recheck(Recheck::Vm(vm));
     }
 }
 

@@ -60,7 +60,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     Fence, Revision, State,
-    follow::{Look, Looks},
+    follow::{Recheck, RecheckQueue},
     host::{Capacity, Host},
     id::{HostId, InstanceId, VmId},
     name::Name,
@@ -268,11 +268,11 @@ impl Resource for Instance {
         self.spec.text_bytes()
     }
 
-    fn follows(old: Option<&Instance>, new: Option<&Instance>, looks: &mut Looks) {
-        looks.extend(new.or(old).map(|instance| Look::Vm(instance.vm)));
+    fn rechecks(old: Option<&Instance>, new: Option<&Instance>, queue: &mut RecheckQueue) {
+        queue.extend(new.or(old).map(|instance| Recheck::Vm(instance.vm)));
         let place = |instance: &Instance| (instance.role, instance.host);
         if let Some(new) = new.filter(|new| old.map(place) != Some(place(new))) {
-            looks.insert(Look::Place(new.vm));
+            queue.insert(Recheck::Place(new.vm));
         }
     }
 

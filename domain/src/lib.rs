@@ -6,58 +6,68 @@
 //! The way of a command: [`envelope::Envelope`] → [`Applier`] → (known request? permitted? the noun's
 //! rules on a [`Draft`]) → the next [`State`], an [`event::Event`] and an answer.
 
-pub mod alert;
-pub mod canary;
+// These resources make up the cluster, and say who may use it.
 pub mod cluster;
-pub mod codec;
 pub mod credential;
 pub mod data_key;
-pub mod envelope;
-pub mod event;
-pub mod host;
-pub mod id;
-pub mod image;
-pub mod instance;
-pub mod invariant;
 pub mod issuer;
-pub mod label;
-pub mod limit;
-pub mod lock;
 pub mod member;
-mod migration;
-pub mod migration_policy;
-pub mod name;
 pub mod node;
-pub mod operation;
-pub mod pool;
-pub mod principal;
 pub mod project;
-pub mod provider;
-pub mod region;
-pub mod rejected;
-pub mod rental;
-pub mod request;
-pub mod scope;
-pub mod sealed;
 pub mod session;
 pub mod setting;
-pub mod snapshot;
-pub mod state;
-pub mod table;
 pub mod token;
-pub mod trace;
+
+// These resources run VMs and store their disks.
+pub mod host;
+pub mod image;
+pub mod instance;
+mod migration;
+pub mod migration_policy;
+pub mod pool;
+pub mod provider;
+pub mod region;
+pub mod rental;
+pub mod snapshot;
 pub mod vm;
 pub mod volume;
 
+// These resources track work, watch the cluster and coordinate clients.
+pub mod alert;
+pub mod canary;
+pub mod lock;
+pub mod operation;
+
+// A command passes through these modules.
 mod access;
 mod admission;
 mod apply;
 mod draft;
-mod fingerprint;
+pub mod envelope;
+pub mod event;
 mod follow;
+pub mod rejected;
+pub mod request;
+
+// These modules hold the state, encode it and check it.
+pub mod codec;
+mod fingerprint;
+pub mod invariant;
 mod protocol;
 mod resource;
+pub mod state;
+pub mod table;
+
+// All other modules use these values.
+pub mod id;
+pub mod label;
+pub mod limit;
+pub mod name;
+pub mod principal;
 mod revision;
+pub mod scope;
+pub mod sealed;
+pub mod trace;
 
 pub use apply::{Applied, Applier};
 pub use draft::Draft;

@@ -48,7 +48,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     Revision, State,
-    follow::{Look, Looks},
+    follow::{Recheck, RecheckQueue},
     id::{HostId, OperationId, VmId, VolumeId},
     name::Name,
     principal::Principal,
@@ -279,11 +279,11 @@ impl Resource for Operation {
         self.message.len()
     }
 
-    fn follows(old: Option<&Operation>, new: Option<&Operation>, looks: &mut Looks) {
+    fn rechecks(old: Option<&Operation>, new: Option<&Operation>, queue: &mut RecheckQueue) {
         let Some(vm) = new.or(old).and_then(Operation::vm) else { return };
-        looks.insert(Look::Vm(vm));
+        queue.insert(Recheck::Vm(vm));
         if old.is_none_or(|old| old.status.is_final()) {
-            looks.insert(Look::Place(vm));
+            queue.insert(Recheck::Place(vm));
         }
     }
 

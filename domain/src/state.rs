@@ -68,7 +68,7 @@ pub struct State {
     /// The newest events.
     pub events: Ring,
 
-    tables: Tables,
+    pub(crate) tables: Tables,
     pub(crate) indexes: Indexes,
 }
 

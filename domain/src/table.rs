@@ -12,7 +12,8 @@ use imbl::OrdMap;
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    State, event::RowKey, follow::Looks, name::Name, resource::Registered, state::RecordError,
+    State, event::RowKey, follow::RecheckQueue, name::Name, resource::Registered,
+    state::RecordError,
 };
 
 /// A persistent, ordered map of one noun. Cloning it costs a fraction of a microsecond, which gives
@@ -58,8 +59,8 @@ pub trait Resource: Clone + Sized + 'static {
     }
     /// Keeps the secondary indexes; `old` and `new` are the row before and after.
     fn reindex(_state: &mut State, _old: Option<&Self>, _new: Option<&Self>) {}
-    /// Says what is to be looked at when the row has changed; `old` and `new` are the row before and after.
-    fn follows(_old: Option<&Self>, _new: Option<&Self>, _looks: &mut Looks) {}
+    /// Queues the rechecks that a changed row needs; `old` and `new` are the row before and after.
+    fn rechecks(_old: Option<&Self>, _new: Option<&Self>, _queue: &mut RecheckQueue) {}
 }
 
 /// One changed row, as it is after the change.

@@ -17,7 +17,6 @@ mod hardware;
 mod label_index;
 mod mac;
 mod mutability;
-mod nowhere;
 mod outage;
 mod phase;
 mod pool;
@@ -26,6 +25,7 @@ mod relocate;
 mod selector;
 mod spec;
 mod take_back;
+mod unplaceable;
 mod update;
 mod user_data;
 
@@ -51,7 +51,6 @@ pub use hardware::{DiskBus, Firmware};
 pub(crate) use label_index::LabelIndex;
 pub use mac::{InvalidMac, Mac};
 pub use mutability::{FIELDS, Takes};
-pub use nowhere::{no_host, without_hosts};
 pub(crate) use outage::go_down_with;
 pub use outage::is_down_with_host;
 pub use phase::Phase;
@@ -64,6 +63,7 @@ pub(crate) use relocate::{any_copy_may_count, copy_removed, disks_copied, give_u
 pub(crate) use selector::Selector;
 pub use spec::{Disk, Failover, Network, Nic, RunPolicy, VmSpec, default_priority};
 pub(crate) use take_back::{may_take_back, take_back};
+pub use unplaceable::{unplaceable_message, without_hosts};
 pub use user_data::UserData;
 
 use std::sync::Arc;
@@ -72,7 +72,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     Revision, State,
-    follow::{Look, Looks},
+    follow::{Recheck, RecheckQueue},
     host::Capacity,
     id::{HostId, ImageId, OperationId, PoolId, VmId},
     image,
@@ -252,8 +252,8 @@ impl Resource for Vm {
         format!("project {project} has {count} VMs; delete them first")
     }
 
-    fn follows(old: Option<&Vm>, new: Option<&Vm>, looks: &mut Looks) {
-        looks.extend(new.or(old).map(|vm| Look::Vm(vm.id)));
+    fn rechecks(old: Option<&Vm>, new: Option<&Vm>, queue: &mut RecheckQueue) {
+        queue.extend(new.or(old).map(|vm| Recheck::Vm(vm.id)));
     }
 
     fn reindex(state: &mut State, old: Option<&Vm>, new: Option<&Vm>) {

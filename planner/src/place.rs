@@ -25,7 +25,7 @@ use domain::{
     instance::Instance,
     limit::PLAN_NEIGHBOURS_MAX,
     name::Name,
-    vm::{Affinity, Vm, VmSpec, is_failing_over, no_host},
+    vm::{Affinity, Vm, VmSpec, is_failing_over, unplaceable_message},
 };
 
 /// Where VMs should go, and why the others cannot go anywhere.
@@ -238,5 +238,5 @@ fn explain(hosts: &[Candidate], want: &Want) -> String {
     if others > 0 {
         parts.push(format!("{others} for other reasons"));
     }
-    no_host(hosts.len(), &parts.join(", "))
+    unplaceable_message(hosts.len(), &parts.join(", "))
 }

@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use super::Host;
 use crate::{
     Draft, Fence,
-    follow::{Look, follow},
+    follow::{Recheck, follow},
     id::{BootId, HostId, VmId},
     instance::Instance,
     migration,
@@ -115,7 +115,7 @@ pub(super) fn powered_off(
     super::lose(draft, id);
     follow(draft);
     end(draft, id, Evidence::Agent);
-    draft.look(Look::Pools);
+    draft.recheck(Recheck::Pools);
     Ok(())
 }
 
@@ -146,7 +146,7 @@ pub(super) fn confirm_dead(draft: &mut Draft, id: HostId, boot: BootId) -> Resul
     if is_away {
         // It was to come back, and will not.
         super::lose(draft, id);
-        draft.look(Look::Pools);
+        draft.recheck(Recheck::Pools);
         follow(draft);
     }
     end(draft, id, Evidence::Person);
@@ -176,7 +176,7 @@ pub(crate) fn guests_ended(draft: &mut Draft, id: HostId) {
     let Some(evidence) = draft.state().hosts.get(&id).and_then(|host| host.ended()) else { return };
     migration::host_ended(draft, id, evidence);
     let vms: Vec<_> = draft.state().instances_on(id).map(|instance| instance.vm).collect();
-    vms.into_iter().for_each(|vm| draft.look(Look::Vm(vm)));
+    vms.into_iter().for_each(|vm| draft.recheck(Recheck::Vm(vm)));
 }
 
 /// Forgets the instances of a VM that is on its way out which are on machines without power: nobody is left

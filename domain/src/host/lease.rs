@@ -18,7 +18,7 @@ use super::Host;
 use crate::{
     Draft, Feature, Fence, State,
     envelope::Outcome,
-    follow::{Consequence, Look, follow},
+    follow::{Consequence, Recheck, follow},
     id::{BootId, HostId},
     limit,
     rejected::{Reason, Rejected, Violation},
@@ -225,6 +225,6 @@ pub(crate) fn expire(draft: &mut Draft) {
         follow(draft);
     }
     if !lapsed.is_empty() {
-        draft.look(Look::Pools);
+        draft.recheck(Recheck::Pools);
     }
 }

@@ -4,7 +4,7 @@
 use super::{change, settle};
 use crate::{
     Draft, Feature,
-    follow::Look,
+    follow::Recheck,
     host::Evidence,
     id::{HostId, VmId},
     instance::{Ended, Instance, Phase, Role, has_yielded, incoming, retire},
@@ -150,7 +150,7 @@ pub(crate) fn miss_deadline(draft: &mut Draft, row: Operation) {
     if let Some(vm) = vm {
         let begun = unwind(draft, vm, &why);
         if !begun && !draft.state().has(Feature::EagerRechecks) {
-            draft.overlook(Look::Vm(vm));
+            draft.cancel_recheck(Recheck::Vm(vm));
         }
     }
 }

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use super::{Desired, Failover, Vm};
 use crate::{
     Draft, Feature, State,
-    follow::Look,
+    follow::Recheck,
     host::{Evidence, Fencing, Host},
     id::{OperationId, VmId},
     instance::{self, Instance, Phase, Role},
@@ -104,7 +104,7 @@ pub(crate) fn relocate(draft: &mut Draft, id: VmId, operation: OperationId) {
         if restarts != vm.restarts || copies != vm.copies {
             draft.put(Vm { restarts, copies, ..Vm::clone(&vm) });
         }
-        return draft.look(Look::Place(id));
+        return draft.recheck(Recheck::Place(id));
     }
     let opened = operation::open(draft, operation, Kind::Failover, &vm);
     if let Ok(opened) = opened {
@@ -128,7 +128,7 @@ pub(crate) fn make_anew(draft: &mut Draft, id: VmId, operation: OperationId, why
     };
     // An operation that is under way goes on with the new machine.
     if !wanted || vm.operation.is_some() {
-        return draft.look(Look::Place(id));
+        return draft.recheck(Recheck::Place(id));
     }
     if let Ok(opened) = operation::open(draft, operation, Kind::Failover, &vm) {
         let message = format!("{why}; its disks are made anew from the image");

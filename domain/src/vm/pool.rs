@@ -10,7 +10,7 @@ use newtype_uuid::GenericUuid;
 use super::{Layer, Vm, VmSpec};
 use crate::{
     Draft,
-    follow::Look,
+    follow::Recheck,
     host::{Capacity, Host},
     id::{HostId, InstanceId, VmId},
     instance::{Instance, Phase, Role},
@@ -119,7 +119,7 @@ pub(crate) fn clear_all(draft: &mut Draft) {
             draft.delete::<Instance>(instance);
             clear(draft, vm, Some(host));
         }
-        draft.look(Look::Vm(vm));
+        draft.recheck(Recheck::Vm(vm));
     }
 }
 

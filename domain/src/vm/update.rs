@@ -9,7 +9,7 @@ use super::{
 };
 use crate::{
     Draft, Feature, Revision, State, admission,
-    follow::{Consequence, Look},
+    follow::{Consequence, Recheck},
     host::Capability,
     id::VmId,
     instance::next_rental,
@@ -70,7 +70,7 @@ pub(super) fn update(
     draft.put(vm);
     if !draft.state().has(Feature::EagerRechecks) {
         // In protocol 4 no operation ends by that.
-        draft.overlook(Look::Vm(id));
+        draft.cancel_recheck(Recheck::Vm(id));
     }
     Ok(())
 }

@@ -7,7 +7,7 @@ const ENDS: &str = "no host can run it at present";
 
 /// The sentence for who may know of all hosts: of so many, each has one of the reasons.
 #[must_use]
-pub fn no_host(hosts: usize, reasons: &str) -> String {
+pub fn unplaceable_message(hosts: usize, reasons: &str) -> String {
     format!("{BEGINS}{hosts} can run it: {reasons}")
 }
 
@@ -26,7 +26,7 @@ mod tests {
 
     #[test]
     fn a_project_is_not_told_of_hosts() {
-        let why = no_host(5, "3 cordoned, 2 without enough memory");
+        let why = unplaceable_message(5, "3 cordoned, 2 without enough memory");
         let check = |text: &str, expected: &str| assert_eq!(without_hosts(text), expected);
         check("", "");
         check("the guest ended with 1", "the guest ended with 1");
