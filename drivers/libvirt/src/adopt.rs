@@ -9,6 +9,8 @@
 //! Whoever comes after a crash begins anew, or finds it done. The guest has its old definition and its disks' old names until
 //! its next start; `root.was` says where `root.qcow2` was.
 
+mod foreign;
+
 use std::{
     fs::Metadata,
     os::unix::fs::{MetadataExt, symlink},
@@ -21,18 +23,16 @@ use newtype_uuid::GenericUuid;
 use virt::{domain::Domain, sys};
 
 use crate::{
-    arrange::sync,
-    disk,
-    error::{io, is_missing},
-    foreign::{self, Around},
+    disk::{self, arrange::sync, qcow2, storage::Named},
+    guest::{process::Process, xml},
     host::Inner,
-    live, observe,
-    process::Process,
-    qcow2,
+    libvirt::{
+        error::{io, is_missing},
+        live, observe,
+    },
     record::{Record, Records},
-    storage::Named,
-    xml,
 };
+use foreign::Around;
 
 /// Beside a disk that was adopted: where it was before.
 pub(crate) const WAS: &str = "was";

@@ -11,11 +11,13 @@ use tokio::sync::Semaphore;
 use virt::connect::Connect;
 
 use crate::{
-    connections::{is_whole, unreachable},
-    error::libvirt,
+    guest::process::Process,
     host::{Host, LibvirtHost},
-    process::Process,
-    turns::Turn,
+    instance_locks::Turn,
+    libvirt::{
+        connections::{is_whole, unreachable},
+        error::libvirt,
+    },
 };
 
 /// What a call is about.

@@ -1,5 +1,26 @@
 //! The disks of an instance, on its host or in a pool.
 
+pub(crate) mod arrange;
+pub(crate) mod commit;
+pub(crate) mod copy;
+pub(crate) mod definition;
+pub(crate) mod disk_space;
+mod freeze;
+pub(crate) mod in_use;
+pub(crate) mod layer;
+mod mark;
+mod merge;
+pub(crate) mod mirror;
+mod origin;
+pub(crate) mod pool;
+pub(crate) mod qcow2;
+mod relocate;
+pub(crate) mod snapshot;
+mod space;
+pub(crate) mod storage;
+pub(crate) mod user;
+pub(crate) mod volume;
+
 use std::{
     fs::File,
     io::Read,
@@ -10,12 +31,8 @@ use std::{
 use domain::image::{Part, content};
 use drivers::{DriverError, ErrorKind, Order};
 
-use crate::{
-    adopt,
-    error::io,
-    layer::{self, Disk},
-    qcow2,
-};
+use crate::{adopt, libvirt::error::io};
+use layer::Disk;
 
 /// The second name of the image's file that the first disk rests on.
 const BASE: &str = "base";

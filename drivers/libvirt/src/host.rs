@@ -25,18 +25,22 @@ use tokio::sync::broadcast;
 
 pub(crate) use crate::calls::Inner;
 use crate::{
+    background::Chores,
     calls::{Kind, Places},
-    chores::Chores,
-    commit::Commit,
-    connections::{Connections, unreachable},
-    copy::{self, Copying},
-    event::{self, Listener, News},
-    firmware,
+    disk::{
+        commit::Commit,
+        copy::{self, Copying},
+        pool::Pools,
+        user::User,
+    },
+    guest::firmware,
+    instance_locks::Turns,
+    libvirt::{
+        connections::{Connections, unreachable},
+        event::{self, Listener, News},
+    },
     migration::Sending,
-    pool::Pools,
     record::{Idle, Records},
-    turns::Turns,
-    user::User,
 };
 
 /// A host's libvirt and our records of it.

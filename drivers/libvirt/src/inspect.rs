@@ -10,11 +10,13 @@ use drivers::{DriverError, ErrorKind};
 use virt::{domain::Domain, error::ErrorNumber};
 
 use crate::{
-    error::is_missing,
+    guest::process::Process,
     host::Inner,
     host_shutdown,
-    observe::{self, Seen},
-    process::Process,
+    libvirt::{
+        error::is_missing,
+        observe::{self, Seen},
+    },
     record::{Held, Record},
 };
 

@@ -12,13 +12,15 @@ use drivers::{DriverError, ErrorKind, Order};
 use virt::{domain::Domain, sys};
 
 use crate::{
-    error::{io, is_missing},
-    firmware,
+    guest::{
+        firmware,
+        process::Process,
+        seed,
+        xml::{self, Parts},
+    },
     host::Inner,
-    process::Process,
+    libvirt::error::{io, is_missing},
     record::Record,
-    seed,
-    xml::{self, Parts},
 };
 
 impl Inner {

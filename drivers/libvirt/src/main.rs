@@ -4,68 +4,22 @@
 //! the highest fence ever seen for that instance, which is on the disk before libvirt is called. A call
 //! outlives whoever asked for it, and even this process; so a late one must find the fence raised.
 
-mod address;
 mod adopt;
-mod agent;
-mod arrange;
-mod block_job;
-mod boot;
+mod background;
 mod calls;
-mod cards;
-mod chores;
-mod commit;
-mod connections;
-mod console;
-mod controller;
-mod copy;
-mod cpu;
-mod definition;
-mod departure;
 mod disk;
-mod display;
-mod error;
-mod event;
-mod firmware;
-mod foreign;
-mod freeze;
+mod guest;
 mod host;
 mod host_shutdown;
-mod in_use;
 mod inspect;
 mod instance;
-mod job;
-mod landing;
-mod layer;
-mod live;
-mod mark;
-mod merge;
+mod instance_locks;
+mod libvirt;
 mod migration;
-mod migration_parameters;
-mod mirror;
-mod nat;
 mod network;
-mod observe;
-mod origin;
 mod overview;
-mod pool;
-mod process;
-mod qcow2;
 mod reconfigure;
 mod record;
-mod relocate;
-mod reopen;
-mod room;
-mod screen;
-mod seed;
-mod snapshot;
-mod space;
-mod storage;
-mod subnet;
-mod turns;
-mod usage;
-mod user;
-mod volume;
-mod xml;
 
 use std::{path::PathBuf, process::ExitCode, sync::Arc};
 
@@ -73,7 +27,9 @@ use anyhow::{Context, Result};
 use clap::Parser;
 use rustix::fs::{FlockOperation, flock};
 
+use disk::pool;
 use host::LibvirtHost;
+use libvirt::event;
 
 /// Runs instances on one host through libvirt, for a NovaCron node on the same machine.
 #[derive(Parser)]

@@ -4,6 +4,9 @@
 //! and even this process. A guest that has come stands still (`VIR_MIGRATE_PAUSED`): whatever answer
 //! is lost between the daemons, only a resume that we ask for lets it go on.
 
+mod departure;
+mod landing;
+mod parameters;
 mod watch;
 
 use std::{
@@ -27,12 +30,12 @@ use virt::domain::Domain;
 
 use crate::{
     calls::Kind,
+    guest::process::Process,
     host::{Inner, LibvirtHost, lock},
-    job,
-    landing::Places,
-    process::Process,
+    libvirt::job,
     record::Record,
 };
+use landing::Places;
 use watch::Watch;
 
 /// Between two looks at a job.

@@ -1,16 +1,21 @@
 //! When a host has the networks that `nat` means: each from when a VM first needs it, a project's own until the last of
 //! its VMs is gone.
 
+mod address;
+mod nat;
+pub(crate) mod nics;
+mod subnet;
+
 use drivers::{DriverError, Order};
 use virt::network::Network;
 
 use crate::{
-    error::io,
     host::{Inner, lock},
-    nat::{self, Known},
+    libvirt::error::io,
     record::Record,
-    subnet::{self, Subnet},
 };
+use nat::Known;
+use subnet::Subnet;
 
 impl Inner {
     /// Notes which network of its project's own a VM has, if any. It is not removed while the VM is here.

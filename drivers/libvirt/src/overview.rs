@@ -8,12 +8,14 @@ use newtype_uuid::GenericUuid;
 use virt::domain::Domain;
 
 use crate::{
-    error::{io, libvirt},
-    event,
+    disk::disk_space,
     host::{Inner, lock},
-    observe::Seen,
+    libvirt::{
+        error::{io, libvirt},
+        event,
+        observe::Seen,
+    },
     record::Record,
-    room,
 };
 
 impl Inner {
@@ -124,13 +126,13 @@ impl Inner {
         let connect = self.connect()?;
         let node = connect.node_info().map_err(|error| libvirt(&error))?;
         let foreign = u32::try_from(self.foreign_domains()?.len()).unwrap_or(u32::MAX);
-        let boot = event::boot_id().map_err(crate::error::io("the machine's boot id"))?;
+        let boot = event::boot_id().map_err(crate::libvirt::error::io("the machine's boot id"))?;
         Ok(Inventory {
             kind: Name::new("libvirt").expect("the literal is a name"),
             capacity: Capacity {
                 cpu_millicores: u64::from(node.cpus) * 1_000,
                 memory_mib: node.memory / 1_024,
-                disk_mib: room::of(&self.instances)?.size_mib,
+                disk_mib: disk_space::of(&self.instances)?.size_mib,
             },
             boot: boot.parse().map_err(|_| {
                 DriverError::new(ErrorKind::Protocol, "the machine's boot id is not a UUID")

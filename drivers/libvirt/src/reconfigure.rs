@@ -13,15 +13,17 @@ use drivers::{DriverError, ErrorKind, Order, Reconfigure};
 use virt::{domain::Domain, sys};
 
 use crate::{
-    arrange::Wanted,
-    block_job,
     calls::Kind,
-    disk,
+    disk::{
+        self,
+        arrange::Wanted,
+        layer,
+        snapshot::written,
+        volume::{self, Device, serial},
+    },
     host::{Inner, LibvirtHost},
-    layer, live,
+    libvirt::{block_job, live},
     record::Record,
-    snapshot::written,
-    volume::{self, Device, serial},
 };
 
 impl Inner {
@@ -206,7 +208,7 @@ impl Reconfigure for LibvirtHost {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::layer::Disk;
+    use crate::disk::layer::Disk;
 
     #[test]
     fn a_definition_has_all_disks_that_are_wanted_and_no_other_volume() {

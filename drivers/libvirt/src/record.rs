@@ -13,7 +13,11 @@ use domain::{Fence, id::VmId, instance::Ended, vm::Layer};
 use drivers::{DriverError, ErrorKind};
 use serde::{Deserialize, Serialize};
 
-use crate::{error::io, layer::Disk, mirror::Crossing, process::Process};
+use crate::{
+    disk::{layer::Disk, mirror::Crossing},
+    guest::process::Process,
+    libvirt::error::io,
+};
 
 /// The newest version of records that this driver knows. The first release denies fields that it does not know, so
 /// a record says its version only when it has such a field:

@@ -1,0 +1,165 @@
+//! Layers of a guest at rest are merged by `qemu-img`, in a process that a start ends at any time: the upper layer hides what
+//! the lower one got.
+
+use std::{
+    os::unix::process::CommandExt,
+    path::PathBuf,
+    process::{Child, Command, Stdio},
+    sync::{
+        Arc, OnceLock,
+        atomic::{AtomicBool, Ordering},
+    },
+    time::Duration,
+};
+
+use domain::{id::VmId, vm::Layer};
+use drivers::{DriverError, ErrorKind};
+use rustix::process::{Signal, set_parent_process_death_signal};
+
+use crate::{
+    background::Next,
+    disk::{
+        self,
+        arrange::{remove, sync},
+        in_use::is_linked,
+        layer::{Disk, Tidy},
+    },
+    host::{Inner, lock},
+    libvirt::{block_job::MIB_PER_S, error::io},
+    record::Stacks,
+};
+
+/// A merge that is under way, or was.
+#[derive(Debug)]
+pub(crate) struct Commit {
+    top: PathBuf,
+    is_called_off: AtomicBool,
+    /// Whether it has done it.
+    done: OnceLock<bool>,
+}
+
+const LOOK: Duration = Duration::from_millis(20);
+
+impl Commit {
+    fn begin(disk: &Disk, top: Layer, base: Layer) -> Result<Arc<Commit>, DriverError> {
+        let top_file = disk.file(top);
+        let mut commit = Command::new("qemu-img");
+        commit.args(["commit", "-q", "-f", "qcow2", "-r", &format!("{MIB_PER_S}M")]);
+        // By the name that the upper one has for it. Without it everything goes into the image.
+        commit.args(["-b", &disk.name(base), &disk.name(top)]);
+        commit.current_dir(top_file.parent().unwrap_or(&top_file));
+        commit.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
+        let it = Arc::new(Commit {
+            top: top_file,
+            is_called_off: AtomicBool::new(false),
+            done: OnceLock::new(),
+        });
+        let told = it.clone();
+        // A thread that lives as long as the process: it ends with whoever has begun it.
+        std::thread::Builder::new()
+            .name("merge".to_owned())
+            .spawn(move || {
+                let is_done = end_with_us(&mut commit).spawn().is_ok_and(|child| told.wait(child));
+                let _ = told.done.set(is_done);
+            })
+            .map_err(io("the thread of a merge"))?;
+        Ok(it)
+    }
+
+    fn wait(&self, mut child: Child) -> bool {
+        loop {
+            match child.try_wait() {
+                Ok(Some(status)) => return status.success(),
+                Ok(None) if self.is_called_off.load(Ordering::SeqCst) => {
+                    let _ = child.kill();
+                    let _ = child.wait();
+                    return false;
+                }
+                Ok(None) => std::thread::sleep(LOOK),
+                Err(_) => return false,
+            }
+        }
+    }
+}
+
+/// Has a process end when this one does: it would lock the disks for whoever comes next.
+#[allow(unsafe_code, reason = "what is done in the child before it is a program of its own")]
+pub(crate) fn end_with_us(command: &mut Command) -> &mut Command {
+    // SAFETY: it is one system call, and allocates nothing.
+    unsafe {
+        command.pre_exec(|| {
+            set_parent_process_death_signal(Some(Signal::KILL)).map_err(std::io::Error::from)
+        })
+    }
+}
+
+impl Inner {
+    /// Does the next thing for the layers of a guest at rest. Of disks in pools nothing: without a guest nobody here knows
+    /// whether another host has it.
+    pub(crate) fn merge_at_rest(&self, id: VmId, stacks: &Stacks) -> Result<Next, DriverError> {
+        let under_way = lock(&self.commits).get(&id).cloned();
+        let merged = match under_way.as_ref().map(|commit| commit.done.get()) {
+            Some(None) => return Ok(Next::Soon),
+            Some(Some(is_done)) => {
+                lock(&self.commits).remove(&id);
+                if !is_done {
+                    return Ok(Next::Later);
+                }
+                under_way.map(|commit| commit.top.clone())
+            }
+            None => None,
+        };
+        let mut next = Next::Never;
+        for disk in stacks.disks.iter().filter(|disk| !self.is_pooled(&disk.first)) {
+            let kept: Vec<Layer> = disk.kept(&stacks.kept).collect();
+            let stack = disk.stack()?;
+            match stack.tidy(&kept, |layer| is_linked(&disk.file(layer))).first() {
+                None if stack.tidy(&kept, |_| false).is_empty() => continue,
+                None => next = Next::Later,
+                Some(Tidy::Remove(layer)) => {
+                    remove(&disk.file(*layer))?;
+                    return Ok(Next::Soon);
+                }
+                Some(Tidy::Merge { top, above, base }) if merged == Some(disk.file(*top)) => {
+                    sync(&disk.file(*base))?;
+                    if let Some(above) = above {
+                        rest_on(disk, *above, *base)?;
+                    }
+                    remove(&disk.file(*top))?;
+                    return Ok(Next::Soon);
+                }
+                Some(Tidy::Merge { top, base, .. }) => {
+                    let commit = Commit::begin(disk, *top, *base)?;
+                    lock(&self.commits).insert(id, commit);
+                    return Ok(Next::Soon);
+                }
+            }
+        }
+        Ok(next)
+    }
+
+    /// Ends the merging of a guest at rest, and waits for that: its disks are needed.
+    pub(crate) fn stop_merging(&self, id: VmId) -> Result<(), DriverError> {
+        const PATIENCE: Duration = Duration::from_secs(10);
+        let Some(commit) = lock(&self.commits).get(&id).cloned() else { return Ok(()) };
+        commit.is_called_off.store(true, Ordering::SeqCst);
+        let begun = std::time::Instant::now();
+        while commit.done.get().is_none() {
+            if begun.elapsed() > PATIENCE {
+                let message = "the merging of the VM's disks does not stop";
+                return Err(DriverError::new(ErrorKind::Transient, message));
+            }
+            std::thread::sleep(LOOK / 4);
+        }
+        lock(&self.commits).remove(&id);
+        Ok(())
+    }
+}
+
+/// Has a layer rest on another one that has the same content.
+fn rest_on(disk: &Disk, layer: Layer, base: Layer) -> Result<(), DriverError> {
+    let mut rebase = Command::new("qemu-img");
+    rebase.args(["rebase", "-q", "-u", "-f", "qcow2", "-F", "qcow2", "-b", &disk.name(base)]);
+    rebase.arg(disk.file(layer));
+    disk::run(rebase)
+}

@@ -1,0 +1,88 @@
+//! The definition of a guest at rest, whose disks may have changed since it was written.
+
+use std::path::Path;
+
+use drivers::{DriverError, ErrorKind};
+use quick_xml::{
+    Reader, Writer,
+    events::{BytesStart, Event},
+};
+
+use crate::disk::layer::{self, Disk};
+
+/// A definition with the layers that are written now. What they rest on libvirt finds by itself.
+#[expect(clippy::wildcard_enum_match_arm, reason = "the enum is another crate's")]
+pub(crate) fn newest(definition: &str) -> Result<String, DriverError> {
+    let mut reader = Reader::from_str(definition);
+    let mut writer = Writer::new(Vec::new());
+    loop {
+        let event = match reader.read_event().map_err(|error| unreadable(&error))? {
+            Event::Eof => break,
+            Event::Start(chain) if chain.name().as_ref() == b"backingStore" => {
+                reader.read_to_end(chain.name()).map_err(|error| unreadable(&error))?;
+                continue;
+            }
+            Event::Empty(chain) if chain.name().as_ref() == b"backingStore" => continue,
+            Event::Start(element) => Event::Start(with_newest(element)?),
+            Event::Empty(element) => Event::Empty(with_newest(element)?),
+            other => other,
+        };
+        writer.write_event(event).map_err(|error| unreadable(&error))?;
+    }
+    String::from_utf8(writer.into_inner()).map_err(|error| unreadable(&error))
+}
+
+fn with_newest(element: BytesStart<'_>) -> Result<BytesStart<'_>, DriverError> {
+    let file = file_of(&element)?;
+    let Some(file) = file.filter(|file| element.name().as_ref() == b"source" && is_layered(file))
+    else {
+        return Ok(element);
+    };
+    let written = Disk::own(layer::of(Path::new(&file)).0).written()?;
+    let mut newest = BytesStart::new("source");
+    for attribute in element.attributes() {
+        let attribute = attribute.map_err(|error| unreadable(&error))?;
+        match attribute.key.as_ref() {
+            b"file" => newest.push_attribute(("file", &*written.to_string_lossy())),
+            _ => newest.push_attribute(attribute),
+        }
+    }
+    Ok(newest)
+}
+
+fn is_layered(file: &str) -> bool {
+    Path::new(file).extension().is_some_and(|extension| extension == "qcow2")
+}
+
+/// The file that an element names.
+pub(crate) fn file_of(element: &BytesStart) -> Result<Option<String>, DriverError> {
+    let file = element.try_get_attribute("file").map_err(|error| unreadable(&error))?;
+    let text = file.map(|file| file.unescape_value().map(|text| text.into_owned()));
+    text.transpose().map_err(|error| unreadable(&error))
+}
+
+fn unreadable(error: &dyn std::fmt::Display) -> DriverError {
+    DriverError::new(ErrorKind::Protocol, format!("libvirt's definition: {error}"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_definition_names_what_is_written_now() {
+        let directory = tempfile::tempdir().unwrap();
+        for name in ["root.qcow2", "root.4.qcow2"] {
+            std::fs::write(directory.path().join(name), [0; 104]).unwrap();
+        }
+        let at = directory.path().display();
+        let old = format!(
+            "<disk><source file='{at}/root.9.qcow2' index='1'/><backingStore type='file'>\
+             <source file='{at}/root.qcow2'/></backingStore></disk><disk><source file='{at}/seed.iso'/></disk>"
+        );
+        let new = format!(
+            "<disk><source file=\"{at}/root.4.qcow2\" index=\"1\"/></disk><disk><source file='{at}/seed.iso'/></disk>"
+        );
+        assert_eq!(newest(&old).unwrap(), new);
+    }
+}

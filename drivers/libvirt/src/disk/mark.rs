@@ -1,0 +1,113 @@
+//! Which copy of a disk counts while it is being moved: beside the new one lies a mark for as long as it is behind.
+//!
+//! ```text
+//!  root.7.behind                        there is no disk before the mark
+//!  root.7.behind  root.qcow2            the old copy counts, whatever the new one has
+//!                 root.qcow2            the new one counts: it has all, and its guest goes on only now
+//! ```
+//!
+//! A mark has the fence of whoever owns the disk. A new owner first takes it over: then no earlier one can take it away.
+
+use std::{fs::File, io::ErrorKind as Io, path::PathBuf};
+
+use domain::Fence;
+use drivers::{DriverError, ErrorKind};
+
+use crate::{
+    disk::{arrange::sync, layer::Disk},
+    libvirt::error::io,
+};
+
+const BEHIND: &str = "behind";
+
+fn mark(copy: &Disk, fence: Fence) -> PathBuf {
+    copy.first.with_extension(format!("{}.{BEHIND}", fence.as_u64()))
+}
+
+fn marks(copy: &Disk) -> Result<Vec<Fence>, DriverError> {
+    let (Some(directory), Some(stem)) = (copy.first.parent(), copy.first.file_stem()) else {
+        return Ok(Vec::new());
+    };
+    let files = match std::fs::read_dir(directory) {
+        Err(error) if error.kind() == Io::NotFound => return Ok(Vec::new()),
+        files => files.map_err(io("the copy of a disk"))?,
+    };
+    let mut marks = Vec::new();
+    for file in files {
+        let name = file.map_err(io("the copy of a disk"))?.file_name();
+        let name = name.to_string_lossy();
+        let number = name.strip_prefix(&*stem.to_string_lossy());
+        let number = number.and_then(|rest| rest.strip_prefix('.')?.strip_suffix(BEHIND));
+        let number = number.and_then(|rest| rest.strip_suffix('.')?.parse().ok());
+        marks.extend(number.map(Fence::from_u64));
+    }
+    Ok(marks)
+}
+
+/// Says that a copy is behind, before there is any of it.
+pub(crate) fn set(copy: &Disk, fence: Fence) -> Result<(), DriverError> {
+    let directory = copy.first.parent().unwrap_or(&copy.first);
+    std::fs::create_dir_all(directory).map_err(io("the directory of a disk's copy"))?;
+    File::create(mark(copy, fence)).map_err(io("the mark of a disk's copy"))?;
+    sync(directory)?;
+    directory.parent().map_or(Ok(()), sync)
+}
+
+/// Whether a copy counts. Who asks owns the disk.
+pub(crate) fn counts(copy: &Disk, fence: Fence) -> Result<bool, DriverError> {
+    let marks = marks(copy)?;
+    if let Some(newer) = marks.iter().find(|seen| **seen > fence) {
+        let message =
+            format!("fence {fence} is lower than {newer}, under which the disk is copied");
+        return Err(DriverError::new(ErrorKind::Fenced, message));
+    }
+    for older in marks.iter().filter(|seen| **seen < fence) {
+        match std::fs::rename(mark(copy, *older), mark(copy, fence)) {
+            // Its owner has taken it away at this moment.
+            Err(error) if error.kind() == Io::NotFound => return counts(copy, fence),
+            taken => taken.map_err(io("the mark of a disk's copy"))?,
+        }
+    }
+    Ok(marks.is_empty() && copy.first.try_exists().map_err(io("the copy of a disk"))?)
+}
+
+/// Has a copy count from now on. It has all that was written, and nobody writes to another one.
+pub(crate) fn clear(copy: &Disk, fence: Fence) -> Result<(), DriverError> {
+    match std::fs::remove_file(mark(copy, fence)) {
+        Err(error) if error.kind() == Io::NotFound => {
+            let message = "the copy of the disk was given up by another owner";
+            Err(DriverError::new(ErrorKind::Fenced, message))
+        }
+        Err(error) => Err(io("the mark of a disk's copy")(error)),
+        Ok(()) => sync(copy.first.parent().unwrap_or(&copy.first)),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn fence(number: u64) -> Fence {
+        Fence::from_u64(number)
+    }
+
+    #[test]
+    fn a_copy_counts_once_its_owner_says_so() {
+        let directory = tempfile::tempdir().unwrap();
+        let copy = Disk::own(directory.path().join("7/root.qcow2"));
+        let other = Disk::own(directory.path().join("7/root-2.qcow2"));
+        assert!(!counts(&copy, fence(1)).unwrap(), "there is none");
+        set(&copy, fence(1)).unwrap();
+        std::fs::write(&copy.first, "").unwrap();
+        assert!(!counts(&copy, fence(1)).unwrap());
+        // Another host starts the guest with the old one. What the first one still does is in vain.
+        assert!(!counts(&copy, fence(2)).unwrap());
+        assert_eq!(clear(&copy, fence(1)).unwrap_err().kind, ErrorKind::Fenced);
+        assert_eq!(counts(&copy, fence(1)).unwrap_err().kind, ErrorKind::Fenced);
+        assert!(!counts(&copy, fence(2)).unwrap());
+        set(&other, fence(2)).unwrap();
+        clear(&copy, fence(2)).unwrap();
+        assert!(counts(&copy, fence(3)).unwrap());
+        assert_eq!(marks(&other).unwrap(), [fence(2)]);
+    }
+}

@@ -1,0 +1,199 @@
+//! Layers of which nobody needs the boundary are merged into the ones below, while the guest runs.
+//!
+//! ```text
+//!  1. QEMU copies          0 ◄─ 4      4 is written, and hides what 0 gets
+//!  2. the guest stands still           both say the same
+//!  3. QEMU writes to 0     0    4      whoever starts now takes 4, which is as good: the guest has written nothing since
+//!  4. 4 is removed         0
+//!  5. the guest goes on                the highest is the one that is written
+//! ```
+
+use std::{
+    path::Path,
+    time::{Duration, Instant},
+};
+
+use domain::{id::VmId, instance::Observed, vm::Layer};
+use drivers::{DriverError, ErrorKind};
+use virt::domain::Domain;
+
+use crate::{
+    background::Next,
+    disk::{
+        arrange::{remove, sync},
+        freeze::thaw,
+        in_use::{in_use, is_linked, lock},
+        layer::{Disk, Stack, Tidy},
+        snapshot::written,
+    },
+    guest::process::Process,
+    host::Inner,
+    libvirt::{
+        block_job,
+        live::{self, Attached},
+        observe,
+    },
+    record::{Held, Record, Stacks},
+};
+
+/// How long QEMU may take to close a file that it does not write any more.
+const CLOSING: Duration = Duration::from_secs(1);
+
+impl Inner {
+    /// Does the next thing that makes a VM's disks smaller. Runs in the instance's turn, and waits for nothing that takes long.
+    pub(crate) fn tidy(&self, id: VmId) -> Result<Next, DriverError> {
+        let Some(mut record) = self.records.read(id)? else { return Ok(Next::Never) };
+        self.let_go(id, &mut record)?;
+        if record.held.is_some() {
+            return Ok(Next::Later);
+        }
+        let Some(stacks) = record.stacks.clone() else { return Ok(Next::Never) };
+        // Layers are merged by the names that our definition has for them.
+        if record.sending || record.receiving || record.runs_as_adopted() {
+            return Ok(Next::Later);
+        }
+        match self.inspect(id, &mut record)? {
+            Observed::Running => self.merge_live(id, &mut record, &stacks),
+            Observed::Ready | Observed::Stopped(_) => self.merge_at_rest(id, &stacks),
+            Observed::Paused | Observed::Incoming | Observed::Arrived => Ok(Next::Later),
+            Observed::Absent => Ok(Next::Never),
+        }
+    }
+
+    fn merge_live(
+        &self,
+        id: VmId,
+        record: &mut Record,
+        stacks: &Stacks,
+    ) -> Result<Next, DriverError> {
+        let domain = self.existing(id)?;
+        let attached = live::disks(&domain)?;
+        let mut next = Next::Never;
+        for disk in &stacks.disks {
+            let Some((top, target)) = written(&attached, disk) else { continue };
+            let kept: Vec<Layer> = disk.kept(&stacks.kept).collect();
+            self.remove_unwritten(record, disk, top, |layer| !kept.contains(&layer))?;
+            let stack = disk.stack()?;
+            if stack.top() != Some(top) {
+                // A layer that rests on what is written waits to be given to the guest.
+                next = Next::Later;
+                continue;
+            }
+            match block_job::of(&domain, &target)? {
+                Some(job) if job.is_active && job.is_in_step => {
+                    record.held = Some(Held::Still(disk.file(top)));
+                    self.records.write(id, record)?;
+                    self.let_go(id, record)?;
+                    return Ok(Next::Soon);
+                }
+                Some(_) => return Ok(Next::Soon),
+                None => {}
+            }
+            match self.merge_disk(record, (&domain, &target), (disk, &stack, top), &kept)? {
+                Next::Soon => return Ok(Next::Soon),
+                Next::Later => next = Next::Later,
+                Next::Never => {}
+            }
+        }
+        Ok(next)
+    }
+
+    /// Removes the layers of a disk that nobody needs, or else begins to merge one.
+    fn merge_disk(
+        &self,
+        record: &Record,
+        (domain, target): (&Domain, &str),
+        (disk, stack, top): (&Disk, &Stack, Layer),
+        kept: &[Layer],
+    ) -> Result<Next, DriverError> {
+        let mut next = Next::Never;
+        let mut merge = None;
+        for step in stack.tidy(kept, |layer| is_linked(&disk.file(layer))) {
+            match step {
+                Tidy::Remove(layer) => {
+                    // It may have been merged a moment ago.
+                    stack.below(layer).map_or(Ok(()), |below| sync(&disk.file(below)))?;
+                    self.remove_unused(record, &disk.file(layer))?;
+                    next = Next::Soon;
+                }
+                // What the guest does not read waits until it is at rest.
+                Tidy::Merge { top: merged, base, .. } => {
+                    let is_read = stack.chain(top).any(|layer| layer == merged);
+                    merge = merge.or(is_read.then_some((merged, base)));
+                }
+            }
+        }
+        if let (Next::Never, Some((merged, base))) = (next, merge) {
+            let (upper, lower) = (disk.file(merged), disk.file(base));
+            block_job::merge(domain, target, (&upper, &lower), merged == top)?;
+            return Ok(Next::Soon);
+        }
+        let waits = next == Next::Never && !stack.tidy(kept, |_| false).is_empty();
+        Ok(if waits { Next::Later } else { next })
+    }
+
+    /// Lets a guest go on that is held, also by a process of ours that has died. One whose agent is not there stays as it is.
+    pub(crate) fn let_go(&self, id: VmId, record: &mut Record) -> Result<(), DriverError> {
+        let Some(held) = record.held.clone() else { return Ok(()) };
+        let domain = self.find(id)?;
+        let is_active = domain.as_ref().map_or(Ok(false), Domain::is_active);
+        // One that has ended finds each of its layers as it was.
+        if let Some(domain) = domain
+            && is_active.map_err(|error| self.failed(&error))?
+        {
+            match held {
+                Held::Frozen if !self.listens(&domain)? => return Ok(()),
+                Held::Frozen if !thaw(&domain) => {
+                    let message = "the guest's agent does not thaw its file systems";
+                    return Err(DriverError::new(ErrorKind::Transient, message));
+                }
+                Held::Frozen => {}
+                Held::Still(file) => self.pivot(record, &domain, &file)?,
+                Held::Crossing(crossing) => self.finish_crossing(record, &domain, &crossing)?,
+            }
+        }
+        record.held = None;
+        self.records.write(id, record)
+    }
+
+    /// Has a guest write to the layer below, if that has all of it, and removes the one that it wrote until now. However far
+    /// an earlier attempt came, it stands still until that is gone.
+    fn pivot(&self, record: &Record, domain: &Domain, file: &Path) -> Result<(), DriverError> {
+        let failed = |error| self.failed(&error);
+        if !observe::is_still(domain).map_err(failed)? {
+            domain.suspend().map_err(failed)?;
+        }
+        let writes = |disk: &Attached| disk.file == file;
+        if let Some(disk) = live::disks(domain)?.into_iter().find(writes)
+            && block_job::of(domain, &disk.target)?.is_some()
+            && let Err(error) = block_job::end(domain, &disk.target, true)
+        {
+            tracing::info!(file = %file.display(), %error, "a merge begins anew");
+            block_job::stop(domain, &disk.target)?;
+        }
+        // What QEMU has open says what it writes; libvirt may not know yet.
+        let is_open = || record.process.is_some_and(|process| process.has_open(file));
+        let is_written = live::disks(domain)?.iter().any(writes) && is_open();
+        if !is_written {
+            let begun = Instant::now();
+            while is_open() && begun.elapsed() < CLOSING {
+                std::thread::sleep(CLOSING / 200);
+            }
+            self.remove_unused(record, file)?;
+        }
+        domain.resume().map(drop).map_err(failed)
+    }
+
+    /// Removes a layer that no guest has open, here or on another host.
+    pub(crate) fn remove_unused(&self, record: &Record, file: &Path) -> Result<(), DriverError> {
+        if record.process.is_some_and(|process| process.has_open(file)) {
+            return Err(in_use(file));
+        }
+        let Some(_lock) = lock(file)? else { return Ok(()) };
+        // In a pool another host may start the VM as soon as our guest is gone. As long as that is there none has.
+        if self.is_pooled(file) && !record.process.is_some_and(Process::is_alive) {
+            return Err(in_use(file));
+        }
+        remove(file)
+    }
+}

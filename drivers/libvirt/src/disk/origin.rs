@@ -1,0 +1,89 @@
+//! Disks that begin as another VM's were. Both VMs then have the same files, which nobody writes any more.
+
+use std::path::Path;
+
+use domain::{
+    id::VmId,
+    vm::Origin,
+    volume::{Files, Whose},
+};
+use drivers::{DriverError, ErrorKind, Order};
+
+use crate::{
+    disk::{
+        self,
+        arrange::{remove, sync},
+        layer::Disk,
+    },
+    host::Inner,
+    libvirt::{block_job, error::io, live},
+};
+
+impl Inner {
+    /// Makes the disks of a VM that begins as another one was. Those that are there already are its own.
+    pub(crate) fn take_over(&self, order: &Order) -> Result<(), DriverError> {
+        let Some(origin) = order.disks.origin.filter(|_| !order.disks_made) else { return Ok(()) };
+        let place = self.place(order)?;
+        let pool = order.spec.pool.clone().zip(order.pool);
+        let theirs = Files { of: Whose::Vm(origin.vm), copy: origin.copy, pool };
+        let theirs = self.files_directory(&theirs)?;
+        std::fs::create_dir_all(&place).map_err(io("the VM's directory"))?;
+        for disk in disk::own(order, &place) {
+            if !disk.first.try_exists().map_err(io("the VM's disk"))? {
+                self.take_over_disk(order, &origin, &theirs, &disk)?;
+            }
+        }
+        if let Err(error) = disk::keep_base(&place) {
+            tracing::debug!(vm = %order.vm, %error, "the image cannot be held");
+        }
+        self.free_layers_of(origin.vm)
+    }
+
+    /// Ends the merging of layers that the other VM's guest only reads: while one is written, nobody else can open it. None of
+    /// those that both VMs have is merged again, as they have two names now.
+    fn free_layers_of(&self, vm: VmId) -> Result<(), DriverError> {
+        self.stop_merging(vm)?;
+        let Some(domain) = self.find(vm)? else { return Ok(()) };
+        if !domain.is_active().map_err(|error| self.failed(&error))? {
+            return Ok(());
+        }
+        for disk in live::disks(&domain)? {
+            if block_job::of(&domain, &disk.target)?.is_some_and(|job| !job.is_active) {
+                block_job::stop(&domain, &disk.target)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Both VMs then have the same files, which nobody writes any more. The lowest one comes last: without it there is no
+    /// disk, and with it there is all of it.
+    fn take_over_disk(
+        &self,
+        order: &Order,
+        origin: &Origin,
+        theirs: &Path,
+        disk: &Disk,
+    ) -> Result<(), DriverError> {
+        let name = disk.first.file_name().unwrap_or_default();
+        let source = Disk::own(theirs.join(name));
+        let stack = source.stack()?;
+        let below = stack.below(origin.to).ok_or_else(|| {
+            let message = format!(
+                "VM {} has no such snapshot of its disk {} on this host; choose a snapshot that exists",
+                origin.vm,
+                source.first.display()
+            );
+            DriverError::new(ErrorKind::Permanent, message)
+        })?;
+        let file = disk.file(origin.layer);
+        remove(&file)?;
+        disk::begin(order, &source.file(below), &file)?;
+        self.own_if_pooled(&file)?;
+        for layer in stack.chain(below) {
+            remove(&disk.file(layer))?;
+            let linked = std::fs::hard_link(source.file(layer), disk.file(layer));
+            linked.map_err(io("a layer of the other VM's disk"))?;
+        }
+        sync(disk.first.parent().unwrap_or(&disk.first))
+    }
+}

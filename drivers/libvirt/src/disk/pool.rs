@@ -1,0 +1,120 @@
+//! The pools that this host sees.
+
+use std::{
+    collections::BTreeMap,
+    path::{Path, PathBuf},
+    sync::{Mutex, MutexGuard, TryLockError},
+};
+
+use domain::{
+    host::Room,
+    id::{PoolId, VmId},
+    name::Name,
+};
+use drivers::{DriverError, ErrorKind, Order, pool};
+
+use crate::{disk::disk_space, libvirt::error::io};
+
+/// Where pools are mounted, by name.
+#[derive(Debug, Default)]
+pub(crate) struct Pools {
+    directories: BTreeMap<Name, PathBuf>,
+    look: Mutex<()>,
+}
+
+impl Pools {
+    pub(crate) fn new(directories: Vec<(Name, PathBuf)>) -> Pools {
+        Pools { directories: directories.into_iter().collect(), look: Mutex::default() }
+    }
+
+    /// One that does not answer holds one caller up and no more.
+    fn look(&self) -> Result<MutexGuard<'_, ()>, DriverError> {
+        match self.look.try_lock() {
+            Ok(look) => Ok(look),
+            Err(TryLockError::Poisoned(look)) => Ok(look.into_inner()),
+            Err(TryLockError::WouldBlock) => {
+                let message = "a pool does not respond";
+                Err(DriverError::new(ErrorKind::Transient, message))
+            }
+        }
+    }
+
+    /// How full those are that are mounted.
+    pub(crate) fn rooms(&self) -> Result<BTreeMap<PoolId, Room>, DriverError> {
+        let _look = self.look()?;
+        let mounted = self.directories.values();
+        let mounted =
+            mounted.filter_map(|at| Some((pool::identity(at).ok()?, disk_space::of(at).ok()?)));
+        Ok(mounted.collect())
+    }
+
+    /// Those that are mounted.
+    pub(crate) fn identities(&self) -> Result<BTreeMap<Name, PoolId>, DriverError> {
+        let _look = self.look()?;
+        let mounted = self.directories.iter().filter_map(|(name, directory)| {
+            match pool::identity(directory) {
+                Ok(id) => Some((name.clone(), id)),
+                Err(error) => {
+                    tracing::warn!(%name, directory = %directory.display(), %error, "no pool is mounted");
+                    None
+                }
+            }
+        });
+        Ok(mounted.collect())
+    }
+
+    /// Where the disks of a VM lie, if it has a pool.
+    pub(crate) fn directory(&self, order: &Order) -> Result<Option<PathBuf>, DriverError> {
+        let Some(name) = &order.spec.pool else { return Ok(None) };
+        let id = order.pool.ok_or_else(|| {
+            DriverError::new(
+                ErrorKind::Protocol,
+                format!("the order does not identify pool {name}"),
+            )
+        })?;
+        Ok(Some(pool::directory_of(self.mounted(name, id)?, order.vm, order.disks.copy)))
+    }
+
+    /// Where a pool is mounted, if it is the one meant.
+    pub(crate) fn mounted(&self, name: &Name, id: PoolId) -> Result<&Path, DriverError> {
+        let failed = |message: String| DriverError::new(ErrorKind::Transient, message);
+        let missing = || failed(format!("the host has no pool {name}"));
+        let directory = self.directories.get(name).ok_or_else(missing)?;
+        let there = pool::identity(directory).map_err(|error| {
+            failed(format!("pool {name} is not mounted at {}: {error}", directory.display()))
+        })?;
+        if there != id {
+            return Err(failed(format!(
+                "pool {name} on this host is not the one with the VM's disks"
+            )));
+        }
+        Ok(directory)
+    }
+
+    /// Removes all copies of a VM's disks.
+    pub(crate) fn discard(&self, name: &Name, id: PoolId, vm: VmId) -> Result<(), DriverError> {
+        let first = pool::directory_of(self.mounted(name, id)?, vm, 0);
+        let copies = match std::fs::read_dir(first.parent().unwrap_or(&first)) {
+            Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(()),
+            copies => copies.map_err(io("the VM's disks"))?,
+        };
+        for copy in copies {
+            let path = copy.map_err(io("the VM's disks"))?.path();
+            if path == first || path.with_extension("") == first {
+                std::fs::remove_dir_all(path).map_err(io("the VM's disks"))?;
+            }
+        }
+        Ok(())
+    }
+}
+
+/// `NAME=DIRECTORY`, of which the directory must be absolute.
+pub(crate) fn read(text: &str) -> Result<(Name, PathBuf), String> {
+    let (name, directory) = text.split_once('=').ok_or("use NAME=DIRECTORY")?;
+    let name = Name::new(name).map_err(|error| error.to_string())?;
+    let directory = PathBuf::from(directory);
+    if !directory.is_absolute() {
+        return Err("the directory must be absolute".to_owned());
+    }
+    Ok((name, directory))
+}

@@ -1,0 +1,243 @@
+//! Layers that begin while a guest has the disks: all of them at one moment.
+//!
+//! The files are whole before QEMU is asked, and QEMU takes all of them or none. Of files that it has not taken nothing was
+//! written yet, so the next attempt makes them anew, and a guest that starts with them finds what lies below.
+
+use domain::vm::Layer;
+use drivers::{DriverError, ErrorKind, Order};
+use serde::Serialize;
+use virt::{domain::Domain, sys};
+
+use crate::{
+    adopt::old_name,
+    disk::{
+        arrange::may_grow,
+        freeze::Thawed,
+        layer::{self, Disk},
+        qcow2,
+        volume::Source,
+    },
+    host::Inner,
+    libvirt::{
+        block_job,
+        error::io,
+        live::{self, Attached},
+    },
+    record::{Held, Record},
+};
+
+#[derive(Serialize)]
+#[serde(rename = "domainsnapshot")]
+struct Snapshot {
+    disks: Disks,
+}
+
+#[derive(Serialize)]
+struct Disks {
+    disk: Vec<Part>,
+}
+
+/// A disk, and whether it gets a layer: libvirt gives one to each disk that is not named.
+#[derive(Serialize)]
+struct Part {
+    #[serde(rename = "@name")]
+    name: String,
+    #[serde(rename = "@snapshot")]
+    kind: &'static str,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    driver: Option<Format>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    source: Option<Source>,
+}
+
+#[derive(Serialize)]
+struct Format {
+    #[serde(rename = "@type")]
+    kind: &'static str,
+}
+
+/// A disk that gets a layer.
+struct Next {
+    disk: Disk,
+    /// Its name in the definition.
+    target: String,
+    /// What the guest writes until then.
+    top: Layer,
+}
+
+impl Inner {
+    /// Begins the layers that are to be kept and have not begun, one after the other.
+    pub(crate) fn begin_layers(
+        &self,
+        order: &Order,
+        record: &mut Record,
+        domain: &Domain,
+        runs: bool,
+    ) -> Result<(), DriverError> {
+        let newest = order.disks.kept.last();
+        for layer in &order.disks.kept {
+            let attached = live::disks(domain)?;
+            let mut next = Vec::new();
+            for wanted in self.wanted(order)? {
+                let disk = wanted.disk;
+                let (top, target) = written(&attached, &disk).ok_or_else(|| without(&disk))?;
+                if *layer > top.max(disk.since) {
+                    next.push(Next { disk, target, top });
+                }
+            }
+            if next.is_empty() {
+                continue;
+            }
+            let freezing =
+                Freezing { runs, must: order.disks.must_freeze && Some(layer) == newest };
+            self.make_files(order, record, domain, *layer, &next)?;
+            let snapshot = self.snapshot(*layer, &attached, &next)?;
+            let taken = self.take_files(order, record, domain, (*layer, &snapshot), freezing);
+            if taken.is_err() {
+                for Next { disk, top, .. } in &next {
+                    self.remove_unwritten(record, disk, *top, |_| true)?;
+                }
+            }
+            taken?;
+        }
+        Ok(())
+    }
+
+    fn make_files(
+        &self,
+        order: &Order,
+        record: &Record,
+        domain: &Domain,
+        layer: Layer,
+        next: &[Next],
+    ) -> Result<(), DriverError> {
+        for Next { disk, top, .. } in next {
+            may_grow(disk, *top)?;
+        }
+        for Next { disk, target, top } in next {
+            block_job::stop(domain, target)?;
+            self.remove_unwritten(record, disk, *top, |_| true)?;
+            self.begin(order, disk, layer, *top)?;
+        }
+        Ok(())
+    }
+
+    /// What libvirt is asked for.
+    fn snapshot(
+        &self,
+        layer: Layer,
+        attached: &[Attached],
+        next: &[Next],
+    ) -> Result<String, DriverError> {
+        let part = |disk: &Attached| -> Result<Part, DriverError> {
+            let next = next.iter().find(|next| next.target == disk.target);
+            Ok(Part {
+                name: disk.target.clone(),
+                kind: if next.is_some() { "external" } else { "no" },
+                driver: next.map(|_| Format { kind: "qcow2" }),
+                source: next.map(|next| self.source(next.disk.file(layer))).transpose()?,
+            })
+        };
+        let disk = attached.iter().map(part).collect::<Result<_, _>>()?;
+        quick_xml::se::to_string(&Snapshot { disks: Disks { disk } })
+            .map_err(|error| DriverError::new(ErrorKind::Permanent, error.to_string()))
+    }
+
+    /// Has the guest write to the new files.
+    fn take_files(
+        &self,
+        order: &Order,
+        record: &mut Record,
+        domain: &Domain,
+        (layer, snapshot): (Layer, &str),
+        freezing: Freezing,
+    ) -> Result<(), DriverError> {
+        const FLAGS: u32 = sys::VIR_DOMAIN_SNAPSHOT_CREATE_DISK_ONLY
+            | sys::VIR_DOMAIN_SNAPSHOT_CREATE_REUSE_EXT
+            | sys::VIR_DOMAIN_SNAPSHOT_CREATE_ATOMIC
+            | sys::VIR_DOMAIN_SNAPSHOT_CREATE_NO_METADATA;
+        let take = || {
+            let taken = domain.create_snapshot_xml(snapshot, FLAGS);
+            taken.map(drop).map_err(|error| self.failed(&error))
+        };
+        if !freezing.runs {
+            return if freezing.must { Err(not_frozen()) } else { take() };
+        }
+        record.held = Some(Held::Frozen);
+        self.records.write(order.vm, record)?;
+        let frozen = self.freeze(order.vm, domain);
+        let is_frozen = matches!(frozen, Ok(Some(_)));
+        let taken = if freezing.must && !is_frozen { Err(not_frozen()) } else { take() };
+        let thawed = match frozen {
+            Ok(None) => Thawed { in_time: false, is_thawed: true },
+            Ok(Some(frozen)) => frozen.thaw(),
+            Err(_) => Thawed::default(),
+        };
+        if thawed.is_thawed {
+            record.held = None;
+        } else {
+            self.chores.add(order.vm);
+        }
+        if taken.is_ok() && thawed.in_time {
+            record.frozen = layer;
+        }
+        self.records.write(order.vm, record)?;
+        taken
+    }
+
+    /// Removes layers above the one that a guest writes: they were begun and never given to it. One that was written to is
+    /// somebody else's work, and stays.
+    pub(crate) fn remove_unwritten(
+        &self,
+        record: &Record,
+        disk: &Disk,
+        top: Layer,
+        is_needless: impl Fn(Layer) -> bool,
+    ) -> Result<(), DriverError> {
+        for layer in disk.stack()?.higher_than(top).filter(|layer| is_needless(*layer)) {
+            let file = disk.file(layer);
+            let is_blank = std::fs::File::open(&file).and_then(|file| qcow2::is_blank(&file));
+            if !is_blank.map_err(io("a layer of the disk"))? {
+                let message = format!(
+                    "{} holds data, but the guest writes to a layer below it; keep a copy of both, then remove one",
+                    file.display()
+                );
+                return Err(DriverError::new(ErrorKind::Permanent, message));
+            }
+            self.remove_unused(record, &file)?;
+        }
+        Ok(())
+    }
+}
+
+/// Whether a guest can be frozen, and whether it must be.
+#[derive(Clone, Copy)]
+struct Freezing {
+    runs: bool,
+    must: bool,
+}
+
+fn not_frozen() -> DriverError {
+    let message = "the guest's file systems cannot be frozen: it is paused, or its agent does not answer; install and start \
+                   qemu-guest-agent in the guest, or take the snapshot without that";
+    DriverError::new(ErrorKind::Transient, message)
+}
+
+/// The failure of a guest that has other disks than it is to have.
+pub(crate) fn without(disk: &Disk) -> DriverError {
+    let message =
+        format!("the guest does not have the disk {}; stop and start the VM", disk.first.display());
+    DriverError::new(ErrorKind::Conflict, message)
+}
+
+/// Which layer of a disk a guest writes, and its name for the disk; none when it does not have the disk.
+pub(crate) fn written(attached: &[Attached], disk: &Disk) -> Option<(Layer, String)> {
+    let old = old_name(&disk.first);
+    attached.iter().find_map(|attached| {
+        if old.as_ref() == Some(&attached.file) {
+            return Some((Layer::FIRST, attached.target.clone()));
+        }
+        let (first, top) = layer::of(&attached.file);
+        (first == disk.first).then(|| (top, attached.target.clone()))
+    })
+}

@@ -1,0 +1,106 @@
+//! The user that QEMU runs as. Disks in pools are its own for good.
+//!
+//! libvirt gives a disk to QEMU when a guest starts, and takes it back when the guest has ended or left. On a shared file
+//! system that it does not know as one it would take the disk from the host that the guest has moved to.
+
+use std::{
+    os::unix::fs::{MetadataExt, chown},
+    path::{Path, PathBuf},
+};
+
+use drivers::DriverError;
+use serde::Deserialize;
+
+use crate::{guest::xml, host::Inner, libvirt::error::io};
+
+/// A user and its group.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct User {
+    id: u32,
+    group: u32,
+}
+
+/// Of libvirt's capabilities, how it separates guests.
+#[derive(Deserialize)]
+struct Capabilities {
+    host: Security,
+}
+
+#[derive(Deserialize)]
+struct Security {
+    #[serde(default)]
+    secmodel: Vec<Model>,
+}
+
+#[derive(Deserialize)]
+struct Model {
+    model: String,
+    #[serde(default)]
+    baselabel: Vec<Label>,
+}
+
+#[derive(Deserialize)]
+struct Label {
+    #[serde(rename = "$text")]
+    text: String,
+}
+
+impl User {
+    /// From `+64055:+64055`, as libvirt writes numbers that are no names.
+    fn read(capabilities: &str) -> Option<User> {
+        let told: Capabilities = quick_xml::de::from_str(capabilities).ok()?;
+        let dac = told.host.secmodel.into_iter().find(|model| model.model == "dac")?;
+        let (id, group) = dac.baselabel.first()?.text.split_once(':')?;
+        let number = |text: &str| text.trim_start_matches('+').parse().ok();
+        Some(User { id: number(id)?, group: number(group)? })
+    }
+
+    /// Gives it files that are not its own yet.
+    pub(crate) fn take(self, files: &[PathBuf]) -> Result<(), DriverError> {
+        for file in files {
+            let about = file.metadata().map_err(io("the VM's files"))?;
+            if (about.uid(), about.gid()) != (self.id, self.group) {
+                chown(file, Some(self.id), Some(self.group)).map_err(io("the VM's files"))?;
+            }
+        }
+        Ok(())
+    }
+}
+
+impl Inner {
+    /// Makes the directory in which QEMU itself makes files.
+    pub(crate) fn make_qemus_own(&self, directory: &Path) -> Result<(), DriverError> {
+        let own = xml::qemus_own(directory);
+        std::fs::create_dir_all(&own).map_err(io("the VM's directory"))?;
+        self.qemu_user()?.map_or(Ok(()), |user| user.take(&[own]))
+    }
+
+    /// None where libvirt changes no owners.
+    pub(crate) fn qemu_user(&self) -> Result<Option<User>, DriverError> {
+        if let Some(user) = self.user.get() {
+            return Ok(*user);
+        }
+        let told = self.connect()?.capabilities().map_err(|error| self.failed(&error))?;
+        Ok(*self.user.get_or_init(|| User::read(&told)))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_user_is_what_libvirt_says() {
+        let dac = "<secmodel><model>dac</model><doi>0</doi><baselabel type='kvm'>+64055:+107</baselabel>\
+                   <baselabel type='qemu'>+64055:+107</baselabel></secmodel>";
+        let other = "<secmodel><model>apparmor</model><doi>0</doi></secmodel>";
+        let user = Some(User { id: 64055, group: 107 });
+        for (models, expected) in
+            [(dac.to_owned(), user), (format!("{other}{dac}"), user), (other.to_owned(), None)]
+        {
+            let told =
+                format!("<capabilities><host><uuid>a</uuid>{models}</host><guest/></capabilities>");
+            assert_eq!(User::read(&told), expected, "{told}");
+        }
+    }
+}

@@ -1,0 +1,283 @@
+//! Volumes: disks that live on by themselves. A guest knows each by its serial number, and so do we: the names that it has
+//! for them are its own.
+
+use std::path::{Path, PathBuf};
+
+use domain::{
+    id::{VmId, VolumeId},
+    vm::Plugged,
+    volume::{Files, Whose},
+};
+use drivers::{
+    DriverError, ErrorKind, Order,
+    pool::{directory_of, directory_of_volume},
+};
+use newtype_uuid::GenericUuid;
+use serde::Serialize;
+
+use crate::{
+    disk::{
+        self,
+        arrange::remove,
+        in_use,
+        layer::{self, Disk},
+    },
+    host::Inner,
+    libvirt::error::io,
+};
+
+/// The file that a volume is made with.
+pub(crate) const FIRST: &str = "disk.qcow2";
+
+/// A volume as libvirt wants it, beside or in a definition.
+#[derive(Clone, Debug, Serialize)]
+#[serde(rename = "disk")]
+pub(crate) struct Device {
+    #[serde(rename = "@type")]
+    kind: &'static str,
+    #[serde(rename = "@device")]
+    device: &'static str,
+    driver: Driver,
+    source: Source,
+    target: Target,
+    serial: String,
+}
+
+#[derive(Clone, Debug, Serialize)]
+struct Driver {
+    #[serde(rename = "@name")]
+    name: &'static str,
+    #[serde(rename = "@type")]
+    kind: &'static str,
+    #[serde(rename = "@cache", skip_serializing_if = "Option::is_none")]
+    cache: Option<&'static str>,
+    #[serde(rename = "@discard")]
+    discard: &'static str,
+}
+
+/// The file of a disk, and whether its owner is for good.
+#[derive(Clone, Debug, Serialize)]
+pub(crate) struct Source {
+    #[serde(rename = "@file")]
+    file: PathBuf,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    seclabel: Option<Label>,
+}
+
+#[derive(Clone, Debug, Serialize)]
+struct Label {
+    #[serde(rename = "@model")]
+    model: &'static str,
+    #[serde(rename = "@relabel")]
+    relabel: &'static str,
+}
+
+#[derive(Clone, Debug, Serialize)]
+struct Target {
+    #[serde(rename = "@dev")]
+    device: String,
+    #[serde(rename = "@bus")]
+    bus: &'static str,
+}
+
+impl Source {
+    pub(crate) fn new(file: PathBuf, keeps_owner: bool) -> Source {
+        let seclabel = keeps_owner.then_some(Label { model: "dac", relabel: "no" });
+        Source { file, seclabel }
+    }
+}
+
+/// The serial number that a guest sees: virtio has room for 20 bytes.
+pub(crate) fn serial(volume: VolumeId) -> String {
+    let mut id = volume.into_untyped_uuid().simple().to_string();
+    id.truncate(20);
+    id
+}
+
+/// Whether a file is a volume's. Disks that somebody else has attached are none of ours.
+pub(crate) fn is_one(file: &Path) -> bool {
+    let above = file.parent().and_then(Path::parent).and_then(Path::file_name);
+    above.is_some_and(|name| name == "volumes")
+}
+
+/// Names for volumes. They come after those of all other disks, of which there are fewer than 26.
+pub(crate) fn targets() -> impl Iterator<Item = String> {
+    ('a'..='z').map(|letter| format!("vda{letter}"))
+}
+
+impl Device {
+    /// `is_pooled` is whether several hosts see the file: then none keeps a copy of what it holds.
+    pub(crate) fn new(serial: String, target: String, source: Source, is_pooled: bool) -> Device {
+        Device {
+            kind: "file",
+            device: "disk",
+            driver: Driver {
+                name: "qemu",
+                kind: "qcow2",
+                cache: is_pooled.then_some("none"),
+                discard: "unmap",
+            },
+            source,
+            target: Target { device: target, bus: "virtio" },
+            serial,
+        }
+    }
+
+    /// The layer that is written.
+    pub(crate) fn file(&self) -> &PathBuf {
+        &self.source.file
+    }
+
+    /// As libvirt reads it.
+    pub(crate) fn text(&self) -> Result<String, DriverError> {
+        quick_xml::se::to_string(self)
+            .map_err(|error| DriverError::new(ErrorKind::Permanent, error.to_string()))
+    }
+}
+
+impl Inner {
+    /// Where a copy of files lies.
+    pub(crate) fn files_directory(&self, files: &Files) -> Result<PathBuf, DriverError> {
+        let pool = files.pool.as_ref().map(|(name, id)| self.pools.mounted(name, *id));
+        Ok(match (files.of, pool.transpose()?) {
+            (Whose::Volume(id), place) => {
+                directory_of_volume(place.unwrap_or_else(|| self.state()), id, files.copy)
+            }
+            (Whose::Vm(id), Some(pool)) => directory_of(pool, id, files.copy),
+            (Whose::Vm(id), None) => self.own_directory(id, files.copy),
+        })
+    }
+
+    /// Where a copy of the disks lies on this host that a VM was made with.
+    pub(crate) fn own_directory(&self, vm: VmId, copy: u64) -> PathBuf {
+        match copy {
+            0 => self.directory(vm),
+            copy => self.directory(vm).join(format!("disks.{copy}")),
+        }
+    }
+
+    pub(crate) fn volume(&self, order: &Order, plugged: &Plugged) -> Result<Disk, DriverError> {
+        let directory = self.files_directory(&plugged.files())?;
+        let disk = Disk { first: directory.join(FIRST), since: plugged.since };
+        self.that_counts(order, disk, plugged.may_count.as_ref())
+    }
+
+    /// Makes a volume that was never made. One that was may hold data, and is never made anew.
+    pub(crate) fn ensure_volume(
+        &self,
+        order: &Order,
+        plugged: &Plugged,
+    ) -> Result<Disk, DriverError> {
+        let disk = self.volume(order, plugged)?;
+        if disk.first.try_exists().map_err(io("the volume"))? {
+            return Ok(disk);
+        }
+        if plugged.made {
+            return Err(layer::missing(&disk.first));
+        }
+        let directory = disk.first.parent().unwrap_or(&disk.first);
+        std::fs::create_dir_all(directory).map_err(io("the volume's directory"))?;
+        disk::make_empty(order, &disk.first, plugged.size_mib)?;
+        self.own_if_pooled(&disk.first)?;
+        Ok(disk)
+    }
+
+    /// Removes a copy of files for good.
+    pub(crate) fn remove_copy(&self, files: &Files) -> Result<(), DriverError> {
+        self.call_off_copy((files.of, files.copy))?;
+        let directory = self.files_directory(files)?;
+        if let (Whose::Vm(vm), 0, None) = (files.of, files.copy, &files.pool) {
+            self.remove_old_names(vm)?;
+            return remove_own(&directory);
+        }
+        remove_directory(&directory)
+    }
+
+    /// Whether a file lies where other hosts see it.
+    pub(crate) fn is_pooled(&self, file: &Path) -> bool {
+        !file.starts_with(self.state())
+    }
+
+    /// Files in pools are QEMU's for good.
+    pub(crate) fn own_if_pooled(&self, file: &Path) -> Result<(), DriverError> {
+        if self.is_pooled(file) { self.give_to_qemu(file) } else { Ok(()) }
+    }
+
+    /// Has a file belong to the user that QEMU runs as.
+    pub(crate) fn give_to_qemu(&self, file: &Path) -> Result<(), DriverError> {
+        match self.qemu_user()? {
+            Some(user) => user.take(&[file.to_owned()]),
+            None => Ok(()),
+        }
+    }
+
+    /// A file as libvirt is to use it.
+    pub(crate) fn source(&self, file: PathBuf) -> Result<Source, DriverError> {
+        let keeps_owner = self.is_pooled(&file) && self.qemu_user()?.is_some();
+        Ok(Source::new(file, keeps_owner))
+    }
+}
+
+/// Removes a directory of disks, unless a guest has one of them: a cluster that was restored may not know that.
+fn remove_directory(directory: &Path) -> Result<(), DriverError> {
+    let files = match std::fs::read_dir(directory) {
+        Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(()),
+        files => files.map_err(io("the disk's files"))?,
+    };
+    let mut locked = Vec::new();
+    for file in files {
+        let file = file.map_err(io("the disk's files"))?;
+        if file.file_type().map_err(io("the disk's files"))?.is_file() {
+            let path = file.path();
+            locked.push((in_use::lock(&path)?, path));
+        }
+    }
+    for (_, file) in &locked {
+        remove(file)?;
+    }
+    // An NFS client keeps a removed file in its directory for as long as somebody has it open.
+    drop(locked);
+    std::fs::remove_dir_all(directory).map_err(io("the disk's files"))
+}
+
+/// Removes the disks that a VM was made with from a directory in which there is more.
+fn remove_own(directory: &Path) -> Result<(), DriverError> {
+    let files = match std::fs::read_dir(directory) {
+        Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(()),
+        files => files.map_err(io("the VM's directory"))?,
+    };
+    for file in files {
+        let path = file.map_err(io("the VM's directory"))?.path();
+        if disk::is_own(&path) {
+            std::fs::remove_file(path).map_err(io("the VM's disk"))?;
+        }
+    }
+    Ok(())
+}
+
+/// The failure of a guest that does not give a device back.
+pub(crate) fn not_released(what: &str) -> DriverError {
+    let message = format!(
+        "the guest has not released {what}; stop using it in the guest (unmount a disk), or stop the VM"
+    );
+    DriverError::new(ErrorKind::Transient, message)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_volume_is_a_disk_with_a_serial_number() {
+        let id: VolumeId = "0199aabb-ccdd-7eef-8011-223344556677".parse().unwrap();
+        let source = Source::new("/pool/disk.4.qcow2".into(), true);
+        let device = Device::new(serial(id), targets().nth(1).unwrap(), source, true);
+        assert_eq!(
+            quick_xml::se::to_string(&device).unwrap(),
+            "<disk type=\"file\" device=\"disk\">\
+             <driver name=\"qemu\" type=\"qcow2\" cache=\"none\" discard=\"unmap\"/>\
+             <source file=\"/pool/disk.4.qcow2\"><seclabel model=\"dac\" relabel=\"no\"/></source>\
+             <target dev=\"vdab\" bus=\"virtio\"/><serial>0199aabbccdd7eef8011</serial></disk>"
+        );
+    }
+}

@@ -1,0 +1,14 @@
+//! A guest's definition, devices and process.
+
+mod agent;
+mod boot;
+mod console;
+mod controller;
+mod cpu;
+pub(crate) mod display;
+pub(crate) mod firmware;
+pub(crate) mod process;
+mod screen;
+pub(crate) mod seed;
+mod usage;
+pub(crate) mod xml;

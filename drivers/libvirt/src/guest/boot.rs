@@ -1,0 +1,103 @@
+//! How a guest's system starts: by its firmware from a disk, or from a kernel that its host reads.
+
+use std::path::PathBuf;
+
+use domain::vm::Firmware;
+use serde::Serialize;
+
+use crate::{
+    disk::volume::Source,
+    guest::xml::{MACHINE, Parts},
+};
+
+#[derive(Serialize)]
+pub(crate) struct Os {
+    #[serde(rename = "@firmware", skip_serializing_if = "Option::is_none")]
+    efi: Option<&'static str>,
+    #[serde(rename = "type")]
+    kind: OsType,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    firmware: Option<Features>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    nvram: Option<Nvram>,
+    smbios: Smbios,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    kernel: Option<PathBuf>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    initrd: Option<PathBuf>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    cmdline: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    boot: Option<Boot>,
+}
+
+#[derive(Serialize)]
+struct OsType {
+    #[serde(rename = "@arch")]
+    arch: &'static str,
+    #[serde(rename = "@machine")]
+    machine: &'static str,
+    #[serde(rename = "$text")]
+    kind: &'static str,
+}
+
+/// By what libvirt chooses among the host's UEFI firmware. Without a word about Secure Boot it would take one that has it.
+#[derive(Serialize)]
+struct Features {
+    feature: [Feature; 2],
+}
+
+#[derive(Serialize)]
+struct Feature {
+    #[serde(rename = "@enabled")]
+    enabled: &'static str,
+    #[serde(rename = "@name")]
+    name: &'static str,
+}
+
+/// What UEFI remembers. libvirt makes the file with what the firmware brings, if there is none.
+#[derive(Serialize)]
+struct Nvram {
+    #[serde(rename = "@type")]
+    kind: &'static str,
+    source: Source,
+}
+
+#[derive(Serialize)]
+struct Smbios {
+    #[serde(rename = "@mode")]
+    mode: &'static str,
+}
+
+#[derive(Serialize)]
+struct Boot {
+    #[serde(rename = "@dev")]
+    device: &'static str,
+}
+
+impl Os {
+    pub(crate) fn of(firmware: Firmware, parts: &Parts, cmdline: Option<String>) -> Os {
+        let secure = match firmware {
+            Firmware::Bios => None,
+            Firmware::Uefi => Some("no"),
+            Firmware::UefiSecure => Some("yes"),
+        };
+        let nvram = parts.nvram.as_ref().map(|file| Nvram {
+            kind: "file",
+            source: Source::new(file.to_owned(), parts.disks_are_qemus),
+        });
+        Os {
+            efi: secure.map(|_| "efi"),
+            kind: OsType { arch: "x86_64", machine: MACHINE, kind: "hvm" },
+            firmware: secure.map(|enabled| Features {
+                feature: ["enrolled-keys", "secure-boot"].map(|name| Feature { enabled, name }),
+            }),
+            nvram,
+            smbios: Smbios { mode: "sysinfo" },
+            kernel: parts.kernel.clone(),
+            initrd: parts.initrd.clone(),
+            cmdline,
+            boot: parts.kernel.is_none().then_some(Boot { device: "hd" }),
+        }
+    }
+}

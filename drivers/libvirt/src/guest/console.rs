@@ -1,0 +1,242 @@
+//! A guest's serial console.
+//!
+//! libvirt's virtlogd begins a new file after 2 MiB and keeps three old ones: `console.log.0` is the newest of
+//! them. They are read as one log. Its offsets count from what the guest wrote first, also when that is there no more.
+
+use std::{
+    fs::{File, Metadata},
+    os::unix::fs::{FileExt, MetadataExt},
+    path::{Path, PathBuf},
+    sync::Mutex,
+    time::UNIX_EPOCH,
+};
+
+use domain::{id::VmId, instance::Observed};
+use drivers::{DriverError, ErrorKind};
+use serde::{Deserialize, Serialize};
+
+use crate::{
+    guest::xml,
+    host::{Inner, lock},
+    libvirt::error::io,
+};
+
+/// Old files that are looked for; virtlogd can be told to keep more than three.
+const OLD_MAX: usize = 64;
+
+impl Inner {
+    pub(crate) fn console(
+        &self,
+        id: VmId,
+        offset: u64,
+        bytes_max: usize,
+    ) -> Result<(Vec<u8>, u64), DriverError> {
+        read(&xml::console_log(&self.directory(id)), offset, bytes_max)
+            .map_err(io("the console's log"))
+    }
+
+    pub(crate) fn console_socket(&self, id: VmId) -> Result<PathBuf, DriverError> {
+        self.expect_guest(id)?;
+        Ok(xml::console_socket(&self.directory(id)))
+    }
+
+    /// Refuses what is only there while there is a guest.
+    pub(crate) fn expect_guest(&self, id: VmId) -> Result<(), DriverError> {
+        let record = self.records.read(id)?.unwrap_or_default();
+        match self.glance(id, &record)? {
+            Observed::Running | Observed::Paused => Ok(()),
+            Observed::Absent
+            | Observed::Ready
+            | Observed::Stopped(_)
+            | Observed::Incoming
+            | Observed::Arrived => {
+                Err(DriverError::new(ErrorKind::Conflict, "the guest is not running"))
+            }
+        }
+    }
+}
+
+/// A file, whatever it is called by now. Its number may be another's later.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+struct Identity {
+    inode: u64,
+    born_ns: Option<u128>,
+}
+
+impl Identity {
+    fn of(file: &Metadata) -> Identity {
+        let born = file.created().ok().and_then(|born| born.duration_since(UNIX_EPOCH).ok());
+        Identity { inode: file.ino(), born_ns: born.map(|born| born.as_nanos()) }
+    }
+}
+
+/// One file of a log.
+struct Part {
+    file: File,
+    identity: Identity,
+    length: u64,
+}
+
+/// Where the newest file lay in the log when it was read last.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+struct Place {
+    newest: Identity,
+    begins: u64,
+    ends: u64,
+}
+
+/// What there is of a log from `offset` on, and the offset after it.
+fn read(log: &Path, offset: u64, bytes_max: usize) -> std::io::Result<(Vec<u8>, u64)> {
+    // Whoever reads last knows best where the files lie.
+    static READING: Mutex<()> = Mutex::new(());
+    let _reading = lock(&READING);
+    let parts = parts(log)?;
+    let Some(newest) = parts.last() else { return Ok((Vec::new(), 0)) };
+    let first = begin(log, &parts);
+    let end = first + parts.iter().map(|part| part.length).sum::<u64>();
+    remember(log, Place { newest: newest.identity, begins: end - newest.length, ends: end });
+    // A log that ends before that is another one: the guest has come from another host since.
+    let mut next = if offset > end { first } else { offset.max(first) };
+    let (mut bytes, mut begins) = (Vec::new(), first);
+    for part in parts {
+        let ends = begins + part.length;
+        if next < ends {
+            let room = bytes_max - bytes.len();
+            let wanted = usize::try_from(ends - next).unwrap_or(usize::MAX).min(room);
+            let mut read = vec![0; wanted];
+            let count = part.file.read_at(&mut read, next - begins)?;
+            bytes.extend_from_slice(&read[..count]);
+            next += count as u64;
+            if count < wanted || wanted == room {
+                break;
+            }
+        }
+        begins = ends;
+    }
+    Ok((bytes, next))
+}
+
+/// A log's files, the oldest first.
+fn parts(log: &Path) -> std::io::Result<Vec<Part>> {
+    let mut parts: Vec<Part> = Vec::new();
+    let old = (0..OLD_MAX).map(|number| {
+        let mut name = log.as_os_str().to_owned();
+        name.push(format!(".{number}"));
+        PathBuf::from(name)
+    });
+    // The newest first: one that is given another name meanwhile is met twice, and none is missed.
+    for path in std::iter::once(log.to_owned()).chain(old) {
+        let file = match File::open(path) {
+            Ok(file) => file,
+            // Only the newest is made a moment after it was renamed.
+            Err(error) if error.kind() == std::io::ErrorKind::NotFound && parts.is_empty() => {
+                continue;
+            }
+            Err(error) if error.kind() == std::io::ErrorKind::NotFound => break,
+            Err(error) => return Err(error),
+        };
+        let metadata = file.metadata()?;
+        let (identity, length) = (Identity::of(&metadata), metadata.len());
+        if parts.iter().all(|part| part.identity != identity) {
+            parts.push(Part { file, identity, length });
+        }
+    }
+    parts.reverse();
+    Ok(parts)
+}
+
+/// Where the oldest file begins in the log.
+fn begin(log: &Path, parts: &[Part]) -> u64 {
+    let known = std::fs::read(memory(log)).ok();
+    let Some(known) = known.and_then(|text| serde_json::from_slice::<Place>(&text).ok()) else {
+        return 0;
+    };
+    match parts.iter().position(|part| part.identity == known.newest) {
+        Some(at) => {
+            known.begins.saturating_sub(parts[..at].iter().map(|part| part.length).sum::<u64>())
+        }
+        // Nothing is left of what was there.
+        None => known.ends,
+    }
+}
+
+fn memory(log: &Path) -> PathBuf {
+    log.with_extension("place")
+}
+
+fn remember(log: &Path, place: Place) {
+    let path = memory(log);
+    let text = serde_json::to_vec(&place).unwrap_or_default();
+    if std::fs::read(&path).is_ok_and(|known| known == text) {
+        return;
+    }
+    let new = path.with_extension("tmp");
+    let written = std::fs::write(&new, text).and_then(|()| std::fs::rename(&new, &path));
+    if let Err(error) = written {
+        tracing::debug!(path = %path.display(), %error, "where a console's log is was not noted");
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// A log as virtlogd keeps it, with two old files.
+    struct Log(PathBuf);
+
+    impl Log {
+        fn write(&self, text: &str) {
+            use std::io::Write;
+            let mut log = File::options().create(true).append(true).open(&self.0).unwrap();
+            log.write_all(text.as_bytes()).unwrap();
+        }
+
+        fn rotate(&self) {
+            let old = |number| self.0.with_extension(format!("log.{number}"));
+            let _ = std::fs::rename(old(0), old(1));
+            std::fs::rename(&self.0, old(0)).unwrap();
+        }
+
+        fn read(&self, offset: u64) -> (String, u64) {
+            let (bytes, next) = read(&self.0, offset, 1_000).unwrap();
+            (String::from_utf8(bytes).unwrap(), next)
+        }
+    }
+
+    #[test]
+    fn a_log_is_one_over_its_files() {
+        let directory = tempfile::tempdir().unwrap();
+        let log = Log(directory.path().join("console.log"));
+        assert_eq!(log.read(0), (String::new(), 0));
+        log.write("one");
+        assert_eq!(log.read(0), ("one".to_owned(), 3));
+        log.write("two");
+        log.rotate();
+        // The new file is not there yet.
+        assert_eq!(log.read(3), ("two".to_owned(), 6));
+        log.write("three");
+        assert_eq!(log.read(6), ("three".to_owned(), 11));
+        assert_eq!(log.read(0), ("onetwothree".to_owned(), 11));
+        assert_eq!(read(&log.0, 2, 2).unwrap(), (b"et".to_vec(), 4));
+        assert_eq!(read(&log.0, 2, 0).unwrap(), (Vec::new(), 2));
+
+        // What is gone is passed over, and what is left stays where it was.
+        log.rotate();
+        log.write("four");
+        log.rotate();
+        log.write("five");
+        assert_eq!(log.read(11), ("fourfive".to_owned(), 19));
+        assert_eq!(log.read(0), ("threefourfive".to_owned(), 19));
+        assert_eq!(log.read(19), (String::new(), 19));
+
+        // So much was written between two looks that nothing is left of what was seen.
+        for text in ["six", "seven", "eight", "nine"] {
+            log.rotate();
+            log.write(text);
+        }
+        assert_eq!(log.read(19), ("seveneightnine".to_owned(), 33));
+
+        // The guest was here and has come back from elsewhere.
+        assert_eq!(log.read(1_000), ("seveneightnine".to_owned(), 33));
+    }
+}

@@ -1,0 +1,240 @@
+//! CPUs: which this host can give its guests, and how libvirt is asked for one.
+//!
+//! A level is a model of QEMU's own and the instructions that the level adds. It has no maker, family or age that a guest
+//! could go by, so guests move between Intel's and AMD's processors. `svm` is in libvirt's idea of that model and not in
+//! what KVM makes of it.
+
+use std::ffi::CString;
+
+use domain::{
+    id::Digest,
+    vm::{CPU_DEFAULT, CPU_HOST, Cpus},
+};
+use drivers::{DriverError, ErrorKind};
+use serde::{Deserialize, Serialize};
+use virt::{connect::Connect, sys};
+
+use crate::{guest::xml::MACHINE, host::Inner, libvirt::error::libvirt};
+
+static LEVELS: [(&str, &[&str]); 2] = [(CPU_DEFAULT, V2), ("x86-64-v3", V3)];
+const V2: &[&str] = &["cx16", "lahf_lm", "pni", "popcnt", "sse4.1", "sse4.2", "ssse3"];
+/// What it has besides. Each of these processors has `xsaveopt`, and without KVM Linux hangs when it finds `xsave`
+/// alone.
+const V3: &[&str] =
+    &["abm", "avx", "avx2", "bmi1", "bmi2", "f16c", "fma", "movbe", "xsave", "xsaveopt"];
+
+#[derive(Serialize)]
+#[serde(rename = "cpu")]
+pub(crate) struct Cpu {
+    #[serde(rename = "@mode")]
+    mode: &'static str,
+    #[serde(rename = "@match", skip_serializing_if = "Option::is_none")]
+    matches: Option<&'static str>,
+    /// Before its start a guest is refused what the host does not have: QEMU would leave it out.
+    #[serde(rename = "@check")]
+    check: &'static str,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    model: Option<Model>,
+    feature: Vec<Feature>,
+}
+
+#[derive(Serialize)]
+struct Model {
+    #[serde(rename = "@fallback")]
+    fallback: &'static str,
+    #[serde(rename = "$text")]
+    name: String,
+}
+
+#[derive(Serialize)]
+struct Feature {
+    #[serde(rename = "@policy")]
+    policy: &'static str,
+    #[serde(rename = "@name")]
+    name: &'static str,
+}
+
+impl Cpu {
+    /// The CPU of a spec.
+    pub(crate) fn named(name: &str) -> Cpu {
+        let name = if name.is_empty() { CPU_DEFAULT } else { name };
+        if name == CPU_HOST {
+            let feature = Vec::new();
+            return Cpu {
+                mode: "host-model",
+                matches: None,
+                check: "partial",
+                model: None,
+                feature,
+            };
+        }
+        let levels =
+            LEVELS.iter().position(|(level, _)| *level == name).map(|last| &LEVELS[..=last]);
+        let added = levels.into_iter().flatten().flat_map(|(_, features)| features.iter().copied());
+        let added = added.map(|name| Feature { policy: "require", name });
+        let without = levels.map(|_| Feature { policy: "disable", name: "svm" });
+        let name = if levels.is_some() { "qemu64" } else { name };
+        Cpu {
+            mode: "custom",
+            matches: Some("exact"),
+            check: "partial",
+            model: Some(Model { fallback: "forbid", name: name.to_owned() }),
+            feature: added.chain(without).collect(),
+        }
+    }
+}
+
+/// Of libvirt's capabilities, the CPUs.
+#[derive(Deserialize)]
+struct Capabilities {
+    cpu: Modes,
+}
+
+#[derive(Deserialize)]
+struct Modes {
+    #[serde(default)]
+    mode: Vec<Mode>,
+}
+
+#[derive(Deserialize)]
+struct Mode {
+    #[serde(rename = "@name")]
+    name: String,
+    #[serde(default)]
+    model: Vec<Known>,
+    #[serde(default)]
+    feature: Vec<Had>,
+}
+
+#[derive(Deserialize)]
+struct Known {
+    #[serde(rename = "@usable")]
+    usable: Option<String>,
+    #[serde(rename = "$text")]
+    name: String,
+}
+
+#[derive(Deserialize)]
+struct Had {
+    #[serde(rename = "@policy")]
+    policy: String,
+    #[serde(rename = "@name")]
+    name: String,
+}
+
+impl Inner {
+    /// What the host can give its guests.
+    pub(crate) fn cpus(&self) -> Result<Cpus, DriverError> {
+        let connect = self.connect()?;
+        let (arch, machine) = (Some("x86_64"), Some(MACHINE));
+        let told = connect.domain_capabilities(None, arch, machine, Some(&self.virt_type), 0);
+        let mut cpus = read(&told.map_err(|error| self.failed(&error))?)?;
+        for (level, _) in LEVELS {
+            if self.runs(&connect, &Cpu::named(level))? {
+                cpus.models.insert(level.to_owned());
+            }
+        }
+        Ok(cpus)
+    }
+
+    /// Whether guests here can have this CPU.
+    #[allow(unsafe_code, reason = "the virt crate does not have this call")]
+    fn runs(&self, connect: &Connect, cpu: &Cpu) -> Result<bool, DriverError> {
+        let text = |text: &str| CString::new(text).map_err(|error| unread(&error));
+        let (arch, machine, kind) = (text("x86_64")?, text(MACHINE)?, text(&self.virt_type)?);
+        let cpu = quick_xml::se::to_string(cpu).map_err(|error| unread(&error))?;
+        let cpu = text(&cpu)?;
+        // SAFETY: the connection and all texts outlive the call, which keeps none of them.
+        let compared = unsafe {
+            sys::virConnectCompareHypervisorCPU(
+                connect.as_ptr(),
+                std::ptr::null(),
+                arch.as_ptr(),
+                machine.as_ptr(),
+                kind.as_ptr(),
+                cpu.as_ptr(),
+                0,
+            )
+        };
+        if compared == sys::VIR_CPU_COMPARE_ERROR {
+            return Err(libvirt(&virt::error::Error::last_error()));
+        }
+        Ok(compared == sys::VIR_CPU_COMPARE_IDENTICAL || compared == sys::VIR_CPU_COMPARE_SUPERSET)
+    }
+}
+
+fn read(capabilities: &str) -> Result<Cpus, DriverError> {
+    let all: Capabilities =
+        quick_xml::de::from_str(capabilities).map_err(|error| unread(&error))?;
+    let mut cpus = Cpus::default();
+    for mode in all.cpu.mode {
+        match mode.name.as_str() {
+            "host-model" => {
+                let Some(model) = mode.model.first() else { continue };
+                let features =
+                    mode.feature.iter().map(|had| format!("{}={}\n", had.name, had.policy));
+                let mut features: Vec<String> = features.collect();
+                features.sort();
+                let digest = Digest::sha256(features.concat().as_bytes()).to_string();
+                cpus.own = format!("{}-{}", model.name, &digest[..8]);
+            }
+            "custom" => {
+                let usable =
+                    mode.model.into_iter().filter(|it| it.usable.as_deref() == Some("yes"));
+                cpus.models.extend(usable.map(|model| model.name));
+            }
+            _ => {}
+        }
+    }
+    Ok(cpus)
+}
+
+fn unread(error: &dyn std::fmt::Display) -> DriverError {
+    DriverError::new(ErrorKind::Protocol, format!("cannot read the host's CPU models: {error}"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_name_is_asked_for_as_libvirt_knows_it() {
+        let v2 = "<cpu mode=\"custom\" match=\"exact\" check=\"partial\">\
+            <model fallback=\"forbid\">qemu64</model><feature policy=\"require\" name=\"cx16\"/>\
+            <feature policy=\"require\" name=\"lahf_lm\"/><feature policy=\"require\" name=\"pni\"/>\
+            <feature policy=\"require\" name=\"popcnt\"/><feature policy=\"require\" name=\"sse4.1\"/>\
+            <feature policy=\"require\" name=\"sse4.2\"/><feature policy=\"require\" name=\"ssse3\"/>\
+            <feature policy=\"disable\" name=\"svm\"/></cpu>";
+        let model = "<cpu mode=\"custom\" match=\"exact\" check=\"partial\">\
+            <model fallback=\"forbid\">Nehalem</model></cpu>";
+        for (name, expected) in [
+            ("", v2),
+            ("x86-64-v2", v2),
+            ("Nehalem", model),
+            ("host", "<cpu mode=\"host-model\" check=\"partial\"/>"),
+        ] {
+            let text = quick_xml::se::to_string(&Cpu::named(name)).unwrap();
+            assert_eq!(text, expected, "{name:?}");
+        }
+        let v3 = quick_xml::se::to_string(&Cpu::named("x86-64-v3")).unwrap();
+        assert!(v3.contains("ssse3") && v3.contains("avx2"), "{v3}");
+    }
+
+    #[test]
+    fn what_the_host_has_is_read() {
+        let text = |feature: &str| {
+            format!(
+                "<domainCapabilities><path>/usr/bin/qemu</path><cpu>\
+                 <mode name='host-passthrough' supported='no'/>\
+                 <mode name='maximum' supported='yes'><enum name='maximumMigratable'><value>on</value></enum></mode>\
+                 <mode name='host-model' supported='yes'><model fallback='forbid'>EPYC</model><vendor>AMD</vendor>\
+                 <feature policy='require' name='{feature}'/></mode><mode name='custom' supported='yes'>\
+                 <model usable='yes' vendor='Intel'>Nehalem</model><model usable='no' vendor='AMD'>phenom</model>\
+                 </mode></cpu></domainCapabilities>"
+            )
+        };
+        let (one, other) = (read(&text("acpi")).unwrap(), read(&text("pku")).unwrap());
+        assert!(one.own.starts_with("EPYC-") && one.own != other.own, "{one:?} {other:?}");
+        assert_eq!(one.models.into_iter().collect::<Vec<_>>(), ["Nehalem"]);
+    }
+}

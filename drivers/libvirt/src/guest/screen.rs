@@ -1,0 +1,100 @@
+//! A guest's screen: where it is shown as VNC, and pictures of it.
+
+use std::path::PathBuf;
+
+use domain::id::VmId;
+use drivers::{DriverError, ErrorKind, PICTURE_BYTES_MAX};
+use virt::{connect::Connect, domain::Domain, stream::Stream};
+
+use crate::{guest::xml, host::Inner};
+
+/// What QEMU 7.1 and newer make pictures as.
+const PNG: &str = "image/png";
+/// The first screen of a guest.
+const FIRST: u32 = 0;
+
+impl Inner {
+    pub(crate) fn screen_socket(&self, id: VmId) -> Result<PathBuf, DriverError> {
+        self.expect_guest(id)?;
+        let socket = xml::screen_socket(&self.directory(id));
+        if socket.exists() {
+            return Ok(socket);
+        }
+        let message = "the guest has had no screen since its start; reboot the VM to give it one";
+        Err(DriverError::new(ErrorKind::Conflict, message))
+    }
+
+    pub(crate) fn picture(&self, id: VmId) -> Result<Vec<u8>, DriverError> {
+        self.expect_guest(id)?;
+        let domain = self.existing(id)?;
+        take(&self.connect()?, &domain).map_err(|error| match error {
+            Untaken::Libvirt(error) => self.failed(&error),
+            Untaken::Unusable(message) => DriverError::new(ErrorKind::Permanent, message),
+        })
+    }
+}
+
+/// Why there is no picture.
+#[derive(Debug)]
+enum Untaken {
+    Libvirt(virt::error::Error),
+    Unusable(String),
+}
+
+impl From<virt::error::Error> for Untaken {
+    fn from(error: virt::error::Error) -> Untaken {
+        Untaken::Libvirt(error)
+    }
+}
+
+/// Takes a picture of a screen, over the connection that the domain was found through.
+fn take(connect: &Connect, domain: &Domain) -> Result<Vec<u8>, Untaken> {
+    let stream = Stream::new(connect, 0)?;
+    let kind = domain.screenshot(&stream, FIRST, 0)?;
+    let received = if kind == PNG {
+        receive(&stream)
+    } else {
+        Err(Untaken::Unusable(format!("the host's QEMU takes pictures as {kind}, not as {PNG}")))
+    };
+    match received {
+        Ok(picture) => stream.finish().map(|()| picture).map_err(Untaken::Libvirt),
+        // What is left of the picture must not be sent on the connection of later calls.
+        Err(error) => {
+            let _ = stream.abort();
+            Err(error)
+        }
+    }
+}
+
+fn receive(stream: &Stream) -> Result<Vec<u8>, Untaken> {
+    let (mut picture, mut piece) = (Vec::new(), vec![0; 64 << 10]);
+    loop {
+        let count = usize::try_from(stream.recv(&mut piece)?).unwrap_or_default();
+        if count == 0 {
+            return Ok(picture);
+        }
+        if picture.len() + count > PICTURE_BYTES_MAX {
+            let message = format!("the picture has more than {PICTURE_BYTES_MAX} bytes");
+            return Err(Untaken::Unusable(message));
+        }
+        picture.extend_from_slice(&piece[..count]);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// libvirt brings a host without a hypervisor, whose one guest has a screen.
+    #[test]
+    fn a_picture_comes_whole() {
+        let connect = Connect::open(Some("test:///default")).unwrap();
+        let domain = connect.lookup_domain_by_name("test").unwrap();
+        // The connection serves one picture after the other.
+        for _ in 0..2 {
+            let picture = take(&connect, &domain).unwrap();
+            assert!(picture.starts_with(b"\x89PNG\r\n"), "{:?}", picture.get(..8));
+            assert!(picture.ends_with(b"IEND\xae\x42\x60\x82"));
+        }
+    }
+}

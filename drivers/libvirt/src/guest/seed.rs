@@ -1,0 +1,267 @@
+//! What cloud-init finds in a guest: a NoCloud seed, which is a small CD with three files.
+
+use std::{
+    fmt::Write as _,
+    path::{Path, PathBuf},
+};
+
+use drivers::{DriverError, Order};
+
+use crate::{disk, libvirt::error::io};
+
+/// Makes the seed, once in the instance's life. Whoever got none at first gets none later: cloud-init would take the
+/// guest for a new one.
+pub(crate) fn ensure(
+    order: &Order,
+    directory: &Path,
+    boots_disk: bool,
+) -> Result<Option<PathBuf>, DriverError> {
+    let spec = &order.spec;
+    let says_more = !spec.user_data.is_empty() || !spec.network_config.is_empty();
+    if !(says_more || order.seeded && boots_disk) {
+        return Ok(None);
+    }
+    let path = directory.join("seed.iso");
+    if !path.exists() {
+        let partial = disk::partial(order, &path);
+        std::fs::write(&partial, cd("cidata", &files(order))).map_err(io("the seed"))?;
+        disk::finish(&partial, &path)?;
+    }
+    Ok(Some(path))
+}
+
+/// The files by the names that cloud-init looks for, in their order.
+fn files(order: &Order) -> Vec<(&'static str, Vec<u8>)> {
+    // Quoted: a machine may be called `no` or `007`, which YAML takes for something else.
+    let meta = format!("instance-id: {}\nlocal-hostname: \"{}\"\n", order.vm, order.name);
+    let network = match order.spec.network_config.as_str() {
+        "" if order.seeded => network(order),
+        given => given.to_owned(),
+    };
+    let mut files = vec![("META-DATA", meta.into_bytes())];
+    if !network.is_empty() {
+        files.push(("NETWORK-CONFIG", network.into_bytes()));
+    }
+    files.push(("USER-DATA", order.spec.user_data.as_bytes().to_vec()));
+    files
+}
+
+/// Addresses by DHCP on all cards: without it cloud-init asks on one. Nobody waits for the others when the guest boots.
+fn network(order: &Order) -> String {
+    let mut text = "version: 2\nethernets:".to_owned();
+    for (card, _) in (0..).zip(&order.spec.nics) {
+        let mac = order.mac(card);
+        let _ = write!(
+            text,
+            "\n  eth{card}:\n    match:\n      macaddress: \"{mac}\"\n    set-name: eth{card}\n    dhcp4: true\n    \
+             optional: {}",
+            card > 0
+        );
+    }
+    if order.spec.nics.is_empty() {
+        text.push_str(" {}");
+    }
+    text.push('\n');
+    text
+}
+
+/// Bytes of a sector of a CD.
+const SECTOR: usize = 2_048;
+/// Where what is found lies, in sectors: after sixteen that are nobody's, the descriptor and its end.
+const PATHS: [usize; 2] = [18, 19];
+const ROOT: usize = 20;
+
+/// A CD with some files in its one directory, as ISO 9660 has it.
+fn cd(label: &str, files: &[(&str, Vec<u8>)]) -> Vec<u8> {
+    let mut root = entry(&[0], ROOT, SECTOR, true);
+    root.extend(entry(&[1], ROOT, SECTOR, true));
+    let mut contents = Vec::new();
+    for (name, bytes) in files {
+        let at = ROOT + 1 + contents.len() / SECTOR;
+        root.extend(entry(format!("{name}.;1").as_bytes(), at, bytes.len(), false));
+        contents.extend(bytes);
+        contents.resize(contents.len().next_multiple_of(SECTOR), 0);
+    }
+    let size = ROOT + 1 + contents.len() / SECTOR;
+
+    let mut cd = vec![0; (ROOT + 1) * SECTOR];
+    let mut put = |sector: usize, at: usize, bytes: &[u8]| {
+        let at = sector * SECTOR + at;
+        cd[at..at + bytes.len()].copy_from_slice(bytes);
+    };
+    put(16, 0, b"\x01CD001\x01");
+    // Texts are filled with blanks; of the dates none is known.
+    put(16, 8, &[b' '; 64]);
+    put(16, 40, label.as_bytes());
+    put(16, 80, &both(size));
+    for (at, number) in [(120, 1), (124, 1), (128, SECTOR)] {
+        put(16, at, &both_short(number));
+    }
+    put(16, 132, &both(10));
+    put(16, 140, &little(PATHS[0]));
+    put(16, 148, &big(PATHS[1]));
+    put(16, 156, &entry(&[0], ROOT, SECTOR, true));
+    put(16, 190, &[b' '; 623]);
+    for at in [813, 830, 847, 864] {
+        put(16, at, &[b'0'; 16]);
+    }
+    put(16, 881, &[1]);
+    put(17, 0, b"\xffCD001\x01");
+    // The one directory, whose parent it is itself.
+    put(PATHS[0], 0, &[&[1, 0][..], &little(ROOT), &[1, 0, 0, 0]].concat());
+    put(PATHS[1], 0, &[&[1, 0][..], &big(ROOT), &[0, 1, 0, 0]].concat());
+    put(ROOT, 0, &root);
+    cd.extend(contents);
+    cd
+}
+
+/// An entry of the directory.
+fn entry(name: &[u8], at: usize, bytes: usize, is_directory: bool) -> Vec<u8> {
+    // As long as its name, and even.
+    let length = (33 + name.len()).next_multiple_of(2);
+    let mut entry = vec![byte(length), 0];
+    entry.extend(both(at));
+    entry.extend(both(bytes));
+    entry.extend([0; 7]);
+    entry.extend([if is_directory { 2 } else { 0 }, 0, 0]);
+    entry.extend(both_short(1));
+    entry.push(byte(name.len()));
+    entry.extend(name);
+    entry.resize(length, 0);
+    entry
+}
+
+fn byte(number: usize) -> u8 {
+    u8::try_from(number).unwrap_or(u8::MAX)
+}
+
+fn little(number: usize) -> [u8; 4] {
+    u32::try_from(number).unwrap_or(u32::MAX).to_le_bytes()
+}
+
+fn big(number: usize) -> [u8; 4] {
+    u32::try_from(number).unwrap_or(u32::MAX).to_be_bytes()
+}
+
+/// Numbers are there twice, for machines of both kinds.
+fn both(number: usize) -> Vec<u8> {
+    [little(number), big(number)].concat()
+}
+
+fn both_short(number: usize) -> Vec<u8> {
+    let number = u16::try_from(number).unwrap_or(u16::MAX);
+    [number.to_le_bytes(), number.to_be_bytes()].concat()
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::Arc;
+
+    use domain::{
+        Fence, Revision,
+        id::{ImageId, VmId},
+        image::Image,
+        name::Name,
+        vm::{Network, Nic, UserData, VmSpec},
+    };
+    use newtype_uuid::GenericUuid;
+
+    use super::*;
+
+    fn order(called: &str, seeded: bool) -> Order {
+        let name = |text: &str| Name::new(text).unwrap();
+        let image = Image {
+            id: ImageId::from_untyped_uuid(uuid::Uuid::from_u128(1)),
+            name: name("disk"),
+            project: None,
+            files: Vec::new(),
+            disk_mib: 0,
+            origin: String::new(),
+            holders: Default::default(),
+            revision: Revision::ZERO,
+        };
+        Order {
+            vm: VmId::from_untyped_uuid(uuid::Uuid::from_u128(7)),
+            fence: Fence::new(1, 1),
+            lease: Fence::ZERO,
+            project: name("default"),
+            isolated: false,
+            name: name(called),
+            spec: Arc::new(VmSpec::new(name("disk"), 1, 64)),
+            generation: 1,
+            reboots: 0,
+            image: Arc::new(image),
+            pool: None,
+            rental: None,
+            disks_made: false,
+            disks: Default::default(),
+            macs: vec!["62:00:00:00:00:01".parse().unwrap(), "62:00:00:00:00:02".parse().unwrap()],
+            seeded,
+            files: Default::default(),
+        }
+    }
+
+    /// The files of a seed, read as a guest reads them: by the entries of the root directory.
+    fn made(order: &Order, boots_disk: bool) -> Vec<(String, Vec<u8>)> {
+        let directory = tempfile::tempdir().unwrap();
+        let Some(path) = ensure(order, directory.path(), boots_disk).unwrap() else {
+            return Vec::new();
+        };
+        let cd = std::fs::read(path).unwrap();
+        assert_eq!(&cd[16 * SECTOR + 40..][..7], b"cidata ");
+        let number = |at: usize| u32::from_le_bytes(cd[at..at + 4].try_into().unwrap()) as usize;
+        assert_eq!(number(16 * SECTOR + 80) * SECTOR, cd.len());
+        let mut at = number(16 * SECTOR + 156 + 2) * SECTOR;
+        let mut files = Vec::new();
+        while cd[at] != 0 {
+            let name = &cd[at + 33..][..usize::from(cd[at + 32])];
+            let (from, length) = (number(at + 2) * SECTOR, number(at + 10));
+            let is_directory = cd[at + 25] == 2;
+            if !is_directory {
+                let name = String::from_utf8(name.to_vec()).unwrap();
+                files.push((name, cd[from..from + length].to_vec()));
+            }
+            at += usize::from(cd[at]);
+        }
+        files
+    }
+
+    #[test]
+    fn a_seed_says_who_the_guest_is_and_how_it_gets_its_addresses() {
+        let mut order = order("007", true);
+        let spec = Arc::make_mut(&mut order.spec);
+        spec.nics = vec![Nic { network: Network::Nat }, Nic { network: Network::Nat }];
+        let packed: &[u8] = &[0x1f, 0x8b, 0, 0xff];
+        spec.user_data = UserData::from(packed);
+        let files = made(&order, true);
+        let names: Vec<&str> = files.iter().map(|(name, _)| name.as_str()).collect();
+        assert_eq!(names, ["META-DATA.;1", "NETWORK-CONFIG.;1", "USER-DATA.;1"]);
+        let text = |number: usize| String::from_utf8(files[number].1.clone()).unwrap();
+        let id = order.vm;
+        assert_eq!(text(0), format!("instance-id: {id}\nlocal-hostname: \"007\"\n"));
+        let card = |n: usize, optional: bool| {
+            format!(
+                "  eth{n}:\n    match:\n      macaddress: \"62:00:00:00:00:0{}\"\n    set-name: eth{n}\n    \
+                 dhcp4: true\n    optional: {optional}\n",
+                n + 1
+            )
+        };
+        let cards = [card(0, false), card(1, true)].concat();
+        assert_eq!(text(1), format!("version: 2\nethernets:\n{cards}"));
+        assert_eq!(files[2].1, packed);
+        Arc::make_mut(&mut order.spec).network_config = "version: 1\n".to_owned();
+        assert_eq!(made(&order, true)[1].1, b"version: 1\n");
+    }
+
+    /// cloud-init sets a guest up anew that finds a seed for the first time.
+    #[test]
+    fn who_began_without_a_seed_gets_none() {
+        assert!(made(&order("old", false), true).is_empty());
+        assert!(made(&order("kernel", true), false).is_empty());
+        let mut old = order("old", false);
+        Arc::make_mut(&mut old.spec).user_data = "#!/bin/sh\n".to_owned().into();
+        let names: Vec<String> = made(&old, true).into_iter().map(|(name, _)| name).collect();
+        assert_eq!(names, ["META-DATA.;1", "USER-DATA.;1"]);
+        assert_eq!(made(&order("new", true), true).len(), 3);
+    }
+}

@@ -1,0 +1,377 @@
+//! A domain as libvirt wants it: types, never text pasted together, so no user's text can become
+//! markup.
+
+use std::path::{Path, PathBuf};
+
+use domain::vm::{DiskBus, Failover};
+use drivers::{DriverError, ErrorKind, Order};
+use serde::Serialize;
+
+use crate::{
+    disk::volume::{self, Source},
+    guest::{
+        agent,
+        boot::Os,
+        controller::Controller,
+        cpu::Cpu,
+        display::{Graphics, Input, Video},
+        firmware::Tpm,
+    },
+    network::nics::Interface,
+};
+
+/// The kind of machine that guests are.
+pub(crate) const MACHINE: &str = "q35";
+/// What stands for the namespace of our own element.
+pub(crate) const PREFIX: &str = "novacron";
+/// The namespace itself.
+pub(crate) const NAMESPACE: &str = "https://novacron.dev/libvirt/1";
+
+#[derive(Serialize)]
+#[serde(rename = "domain")]
+struct Domain<'a> {
+    #[serde(rename = "@type")]
+    kind: &'a str,
+    name: String,
+    uuid: String,
+    metadata: Metadata,
+    memory: Amount,
+    vcpu: u32,
+    sysinfo: Sysinfo,
+    os: Os,
+    features: Features,
+    cpu: Cpu,
+    clock: Clock,
+    on_poweroff: &'a str,
+    on_reboot: &'a str,
+    on_crash: &'a str,
+    devices: Devices,
+}
+
+#[derive(Serialize)]
+struct Metadata {
+    #[serde(rename = "novacron:body")]
+    instance: OurInstance,
+}
+
+/// A copy for people and for taking instances up again; the fence that counts is in the record.
+#[derive(Serialize)]
+#[serde(rename = "body")]
+struct OurInstance {
+    #[serde(rename = "@xmlns:novacron", skip_serializing_if = "Option::is_none")]
+    namespace: Option<&'static str>,
+    #[serde(rename = "@project")]
+    project: String,
+    #[serde(rename = "@vm")]
+    vm: String,
+    #[serde(rename = "@name")]
+    name: String,
+    #[serde(rename = "@fence")]
+    fence: u64,
+}
+
+#[derive(Serialize)]
+struct Amount {
+    #[serde(rename = "@unit")]
+    unit: &'static str,
+    #[serde(rename = "$text")]
+    amount: u32,
+}
+
+/// What the guest is told of its machine. Its family is the word by which the host's guard knows a guest
+/// that is to stay: it is among QEMU's arguments.
+#[derive(Serialize)]
+struct Sysinfo {
+    #[serde(rename = "@type")]
+    kind: &'static str,
+    system: System,
+}
+
+#[derive(Serialize)]
+struct System {
+    entry: Vec<Entry>,
+}
+
+#[derive(Serialize)]
+struct Entry {
+    #[serde(rename = "@name")]
+    name: &'static str,
+    #[serde(rename = "$text")]
+    value: &'static str,
+}
+
+#[derive(Serialize)]
+struct Features {
+    acpi: Empty,
+    apic: Empty,
+}
+
+#[derive(Serialize)]
+struct Empty {}
+
+#[derive(Serialize)]
+struct Clock {
+    #[serde(rename = "@offset")]
+    offset: &'static str,
+}
+
+#[derive(Serialize)]
+struct Devices {
+    disk: Vec<Disk>,
+    #[serde(rename = "disk")]
+    volume: Vec<volume::Device>,
+    controller: Vec<Controller>,
+    interface: Vec<Interface>,
+    serial: Serial,
+    channel: Channel,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    tpm: Option<Tpm>,
+    graphics: Graphics,
+    video: Video,
+    input: Input,
+    panic: Model,
+    memballoon: Model,
+}
+
+#[derive(Serialize)]
+struct Disk {
+    #[serde(rename = "@type")]
+    kind: &'static str,
+    #[serde(rename = "@device")]
+    device: &'static str,
+    driver: DiskDriver,
+    source: Source,
+    target: Target,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    readonly: Option<Empty>,
+}
+
+#[derive(Serialize)]
+struct DiskDriver {
+    #[serde(rename = "@name")]
+    name: &'static str,
+    #[serde(rename = "@type")]
+    kind: &'static str,
+    #[serde(rename = "@cache", skip_serializing_if = "Option::is_none")]
+    cache: Option<&'static str>,
+    #[serde(rename = "@discard", skip_serializing_if = "Option::is_none")]
+    discard: Option<&'static str>,
+}
+
+#[derive(Serialize)]
+struct Target {
+    #[serde(rename = "@dev")]
+    device: String,
+    #[serde(rename = "@bus")]
+    bus: &'static str,
+}
+
+#[derive(Serialize)]
+struct Model {
+    #[serde(rename = "@model")]
+    model: &'static str,
+}
+
+#[derive(Serialize)]
+struct Serial {
+    #[serde(rename = "@type")]
+    kind: &'static str,
+    source: SocketSource,
+    log: LogFile,
+    target: Port,
+}
+
+#[derive(Serialize)]
+struct Channel {
+    #[serde(rename = "@type")]
+    kind: &'static str,
+    target: ChannelTarget,
+}
+
+#[derive(Serialize)]
+struct ChannelTarget {
+    #[serde(rename = "@type")]
+    kind: &'static str,
+    #[serde(rename = "@name")]
+    name: &'static str,
+}
+
+#[derive(Serialize)]
+struct SocketSource {
+    #[serde(rename = "@mode")]
+    mode: &'static str,
+    #[serde(rename = "@path")]
+    path: PathBuf,
+}
+
+#[derive(Serialize)]
+struct LogFile {
+    #[serde(rename = "@file")]
+    file: PathBuf,
+    #[serde(rename = "@append")]
+    append: &'static str,
+}
+
+#[derive(Serialize)]
+struct Port {
+    #[serde(rename = "@port")]
+    port: u8,
+}
+
+/// What an instance is made of on this host.
+pub(crate) struct Parts {
+    pub(crate) kernel: Option<PathBuf>,
+    pub(crate) initrd: Option<PathBuf>,
+    /// Writable qcow2 disks, in the order of their names.
+    pub(crate) disks: Vec<PathBuf>,
+    pub(crate) volumes: Vec<volume::Device>,
+    /// Whether they belong to QEMU's user for good.
+    pub(crate) disks_are_qemus: bool,
+    /// What its UEFI remembers.
+    pub(crate) nvram: Option<PathBuf>,
+    /// The NoCloud seed.
+    pub(crate) seed: Option<PathBuf>,
+    /// The instance's directory.
+    pub(crate) directory: PathBuf,
+}
+
+fn sysinfo(failover: Failover) -> Sysinfo {
+    let family = (failover == Failover::Stay).then_some(("family", guard::SPARED_FAMILY));
+    let entries = [("manufacturer", guard::MANUFACTURER)].into_iter().chain(family);
+    let entry = entries.map(|(name, value)| Entry { name, value }).collect();
+    Sysinfo { kind: "smbios", system: System { entry } }
+}
+
+impl OurInstance {
+    fn of(order: &Order, namespace: Option<&'static str>) -> OurInstance {
+        OurInstance {
+            namespace,
+            project: order.project.to_string(),
+            vm: order.vm.to_string(),
+            name: order.name.to_string(),
+            fence: order.fence.as_u64(),
+        }
+    }
+}
+
+/// The domain's name: unique whatever names people choose, and still to be recognised.
+pub(crate) fn name(order: &Order) -> String {
+    format!("{}-{}", order.name, short(&order.vm.to_string()))
+}
+
+/// Our own element of a definition, alone. libvirt itself puts it into its namespace.
+pub(crate) fn element(order: &Order) -> Result<String, DriverError> {
+    quick_xml::se::to_string(&OurInstance::of(order, None))
+        .map_err(|error| DriverError::new(ErrorKind::Permanent, error.to_string()))
+}
+
+/// The domain's definition.
+pub(crate) fn domain(order: &Order, parts: &Parts, virt_type: &str) -> Result<String, DriverError> {
+    let spec = &order.spec;
+    let cmdline = parts
+        .kernel
+        .as_ref()
+        .map(|_| format!("console=ttyS0 panic=-1 g.id={} {}", order.vm, spec.cmdline));
+    let domain = Domain {
+        kind: virt_type,
+        name: name(order),
+        uuid: order.vm.to_string(),
+        metadata: Metadata { instance: OurInstance::of(order, Some(NAMESPACE)) },
+        memory: Amount { unit: "MiB", amount: spec.memory_mib },
+        vcpu: spec.vcpus,
+        sysinfo: sysinfo(spec.failover),
+        os: Os::of(spec.firmware, parts, cmdline.map(|text| text.trim().to_owned())),
+        features: Features { acpi: Empty {}, apic: Empty {} },
+        cpu: Cpu::named(&spec.cpu),
+        clock: Clock { offset: "utc" },
+        on_poweroff: "destroy",
+        on_reboot: "restart",
+        on_crash: "destroy",
+        devices: devices(order, parts),
+    };
+    quick_xml::se::to_string(&domain).map_err(|error| {
+        DriverError::new(ErrorKind::Permanent, format!("the definition cannot be written: {error}"))
+    })
+}
+
+fn devices(order: &Order, parts: &Parts) -> Devices {
+    let (prefix, bus) = match order.spec.disk_bus {
+        DiskBus::Virtio => ("vd", "virtio"),
+        DiskBus::Sata => ("sd", "sata"),
+    };
+    let names = ('a'..='z').map(|letter| format!("{prefix}{letter}"));
+    // Of what several hosts see none keeps a copy.
+    let cache = order.spec.pool.as_ref().map(|_| "none");
+    let disks = parts.disks.iter().map(|file| (file, "qcow2", Some("unmap"), None));
+    let seed = parts.seed.iter().map(|file| (file, "raw", None, Some(Empty {})));
+    let disk = disks.chain(seed).zip(names).map(|((file, kind, discard, readonly), name)| Disk {
+        kind: "file",
+        // A SATA disk is always written.
+        device: if readonly.is_some() && bus == "sata" { "cdrom" } else { "disk" },
+        driver: DiskDriver { name: "qemu", kind, cache, discard },
+        source: Source::new(file.clone(), readonly.is_none() && parts.disks_are_qemus),
+        target: Target { device: name, bus },
+        readonly,
+    });
+    let disk: Vec<Disk> = disk.collect();
+    let interface = Interface::all(order);
+    let own = disk.iter().filter(|disk| disk.target.bus == "virtio").count();
+    let on_ports = own + parts.volumes.len() + interface.len();
+    Devices {
+        disk,
+        volume: parts.volumes.clone(),
+        controller: Controller::all(on_ports),
+        interface,
+        serial: Serial {
+            kind: "unix",
+            source: SocketSource { mode: "bind", path: console_socket(&parts.directory) },
+            log: LogFile { file: console_log(&parts.directory), append: "on" },
+            target: Port { port: 0 },
+        },
+        // libvirt itself finds a place for its socket, on each host.
+        channel: Channel {
+            kind: "unix",
+            target: ChannelTarget { kind: "virtio", name: agent::PORT },
+        },
+        tpm: order.spec.tpm.then(Tpm::emulated),
+        graphics: Graphics::at(Some(screen_socket(&parts.directory))),
+        video: Video::vga(),
+        input: Input::tablet(),
+        // Without it nobody hears of a guest's panic.
+        panic: Model { model: "isa" },
+        memballoon: Model { model: "virtio" },
+    }
+}
+
+/// Where a guest's serial console is, both ways.
+pub(crate) fn console_socket(directory: &Path) -> PathBuf {
+    directory.join("console.sock")
+}
+
+/// Where a guest's screen is, as VNC.
+pub(crate) fn screen_socket(directory: &Path) -> PathBuf {
+    qemus_own(directory).join("screen")
+}
+
+/// Whether this is where some guest's screen is.
+pub(crate) fn is_screen_socket(path: &Path) -> bool {
+    path.ends_with(screen_socket(Path::new("")))
+}
+
+/// Where QEMU itself makes files, which it does as its own user.
+pub(crate) fn qemus_own(directory: &Path) -> PathBuf {
+    directory.join("qemu")
+}
+
+/// Where what a guest writes to its serial console is kept.
+pub(crate) fn console_log(directory: &Path) -> PathBuf {
+    directory.join("console.log")
+}
+
+/// The last part of a UUID: the random one.
+fn short(id: &str) -> &str {
+    id.rsplit('-').next().unwrap_or(id)
+}
+
+#[cfg(test)]
+mod tests;

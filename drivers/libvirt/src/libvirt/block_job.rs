@@ -1,0 +1,145 @@
+//! What QEMU does with a disk in the background: merging a layer into the one below. The virt crate has no form of these
+//! calls.
+#![allow(unsafe_code, reason = "calls of libvirt that the virt crate has not")]
+
+use std::{
+    ffi::{CString, NulError},
+    path::Path,
+};
+
+use drivers::{DriverError, ErrorKind};
+use virt::{domain::Domain, error::Error, sys};
+
+use crate::libvirt::{error::libvirt, live, reopen};
+
+/// What a merge may read and write, MiB each second: guests use the same disks.
+pub(crate) const MIB_PER_S: u8 = 64;
+
+/// A job of a disk.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Job {
+    /// Whether it merges the layer that the guest writes: then it goes on until it is told to pivot.
+    pub(crate) is_active: bool,
+    /// Whether all that was written is in both layers.
+    pub(crate) is_in_step: bool,
+}
+
+/// What libvirt says of the job of a disk, by the name of the disk in the definition.
+fn info(domain: &Domain, disk: &str) -> Result<Option<sys::virDomainBlockJobInfo>, DriverError> {
+    let disk = CString::new(disk).map_err(|error| unusable(&error))?;
+    let mut job = sys::virDomainBlockJobInfo { type_: 0, bandwidth: 0, cur: 0, end: 0 };
+    // SAFETY: the domain and the name live as long as the call, and the pointer is to a local.
+    let found =
+        unsafe { sys::virDomainGetBlockJobInfo(domain.as_ptr(), disk.as_ptr(), &mut job, 0) };
+    if found < 0 {
+        return Err(libvirt(&Error::last_error()));
+    }
+    Ok((found > 0).then_some(job))
+}
+
+/// The merge of a disk's layers that is under way. Other jobs are somebody else's.
+pub(crate) fn of(domain: &Domain, disk: &str) -> Result<Option<Job>, DriverError> {
+    let Some(job) = info(domain, disk)? else { return Ok(None) };
+    let kind = u32::try_from(job.type_).unwrap_or(sys::VIR_DOMAIN_BLOCK_JOB_TYPE_UNKNOWN);
+    let is_active = kind == sys::VIR_DOMAIN_BLOCK_JOB_TYPE_ACTIVE_COMMIT;
+    let is_merge = is_active || kind == sys::VIR_DOMAIN_BLOCK_JOB_TYPE_COMMIT;
+    // libvirt makes them equal only when QEMU says that it is ready.
+    let is_in_step = job.cur == job.end && job.end > 0;
+    Ok(is_merge.then_some(Job { is_active, is_in_step }))
+}
+
+/// Begins to merge `top` into `base`, on which it rests. Both are always named: without them libvirt merges into the image.
+pub(crate) fn merge(
+    domain: &Domain,
+    disk: &str,
+    (top, base): (&Path, &Path),
+    is_active: bool,
+) -> Result<(), DriverError> {
+    let text = |path: &Path| CString::new(path.as_os_str().as_encoded_bytes());
+    let disk = CString::new(disk).map_err(|error| unusable(&error))?;
+    let top = text(top).map_err(|error| unusable(&error))?;
+    let base = text(base).map_err(|error| unusable(&error))?;
+    let active = if is_active { sys::VIR_DOMAIN_BLOCK_COMMIT_ACTIVE } else { 0 };
+    // SAFETY: the domain and the names live as long as the call.
+    let begun = unsafe {
+        sys::virDomainBlockCommit(
+            domain.as_ptr(),
+            disk.as_ptr(),
+            base.as_ptr(),
+            top.as_ptr(),
+            MIB_PER_S.into(),
+            sys::VIR_DOMAIN_BLOCK_COMMIT_RELATIVE | active,
+        )
+    };
+    done(begun)
+}
+
+/// Begins to copy the layer that a guest writes to a file that is there, described as a disk. From the moment when both have
+/// the same, each write goes to both. `is_shallow` is whether the copy rests on a file, too.
+pub(crate) fn copy(
+    domain: &Domain,
+    disk: &str,
+    to: &str,
+    is_shallow: bool,
+) -> Result<(), DriverError> {
+    let disk = CString::new(disk).map_err(|error| unusable(&error))?;
+    let to = CString::new(to).map_err(|error| unusable(&error))?;
+    let flags = sys::VIR_DOMAIN_BLOCK_COPY_REUSE_EXT
+        | sys::VIR_DOMAIN_BLOCK_COPY_TRANSIENT_JOB
+        | sys::VIR_DOMAIN_BLOCK_COPY_SYNCHRONOUS_WRITES
+        | if is_shallow { sys::VIR_DOMAIN_BLOCK_COPY_SHALLOW } else { 0 };
+    // SAFETY: the domain and the texts live as long as the call, and there are no parameters.
+    done(unsafe {
+        sys::virDomainBlockCopy(
+            domain.as_ptr(),
+            disk.as_ptr(),
+            to.as_ptr(),
+            std::ptr::null_mut(),
+            0,
+            flags,
+        )
+    })
+}
+
+/// How much of a disk's job is done, of how much, bytes.
+pub(crate) fn progress(domain: &Domain, disk: &str) -> Result<(u64, u64), DriverError> {
+    Ok(info(domain, disk)?.map_or((0, 0), |job| (job.cur, job.end)))
+}
+
+/// Ends whatever is done to a disk in the background.
+pub(crate) fn end_any(domain: &Domain, disk: &str) -> Result<(), DriverError> {
+    match info(domain, disk)? {
+        Some(_) => end(domain, disk, false),
+        None => Ok(()),
+    }
+}
+
+/// Ends a job: with the lower layer, or the copy, as the one that is written, or as if it had never begun.
+pub(crate) fn end(domain: &Domain, disk: &str, pivot: bool) -> Result<(), DriverError> {
+    let disk = CString::new(disk).map_err(|error| unusable(&error))?;
+    let flags = if pivot { sys::VIR_DOMAIN_BLOCK_JOB_ABORT_PIVOT } else { 0 };
+    // SAFETY: the domain and the name live as long as the call.
+    done(unsafe { sys::virDomainBlockJobAbort(domain.as_ptr(), disk.as_ptr(), flags) })
+}
+
+/// Has nothing done to a disk in the background, as what changes the disk needs it. What was merged is merged again.
+pub(crate) fn stop(domain: &Domain, disk: &str) -> Result<(), DriverError> {
+    let Some(job) = of(domain, disk)? else { return Ok(()) };
+    end(domain, disk, false)?;
+    let attached = live::disks(domain)?.into_iter().find(|attached| attached.target == disk);
+    if let Some(attached) = attached.filter(|_| job.is_active)
+        && let Err(error) = reopen::for_reading(domain, &attached)
+    {
+        // Whoever needs the layer elsewhere is told that it is locked.
+        tracing::warn!(disk, %error, "QEMU still has a layer open for writing that it only reads");
+    }
+    Ok(())
+}
+
+fn done(result: i32) -> Result<(), DriverError> {
+    if result < 0 { Err(libvirt(&Error::last_error())) } else { Ok(()) }
+}
+
+fn unusable(error: &NulError) -> DriverError {
+    DriverError::new(ErrorKind::Permanent, format!("the path of a disk: {error}"))
+}

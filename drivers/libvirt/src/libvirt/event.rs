@@ -1,0 +1,199 @@
+//! Lifecycle events of libvirt. The virt crate has no safe form of them.
+#![allow(unsafe_code, reason = "libvirt's callbacks are C")]
+
+use std::{
+    collections::{HashMap, HashSet},
+    ffi::{c_int, c_void},
+    sync::{Arc, Mutex},
+    time::{Duration, Instant},
+};
+
+use anyhow::{Result, bail};
+use domain::id::VmId;
+use tokio::sync::broadcast;
+use virt::{connect::Connect, event, sys};
+
+use crate::{host::lock, libvirt::connections::is_whole};
+
+/// What is done with the news of libvirt.
+pub(crate) struct News {
+    /// Every domain that changes is named here.
+    pub(crate) changes: broadcast::Sender<VmId>,
+    /// Guests that went down, and whether the host had them do so. libvirt tells that at the time and never again.
+    downs: Mutex<HashMap<VmId, bool>>,
+    /// Guests that were asked to shut down since they were started.
+    asked: Mutex<HashSet<VmId>>,
+}
+
+impl News {
+    pub(crate) fn new() -> News {
+        let (changes, _) = broadcast::channel(1_024);
+        News { changes, downs: Mutex::default(), asked: Mutex::default() }
+    }
+
+    pub(crate) fn note_asked(&self, vm: VmId) {
+        lock(&self.asked).insert(vm);
+    }
+
+    pub(crate) fn was_asked(&self, vm: VmId) -> bool {
+        lock(&self.asked).contains(&vm)
+    }
+
+    /// Whether the host had a guest go down that has: its QEMU was sent a signal. If nothing is known of it, as after a
+    /// restart of this process, it has done so by itself.
+    pub(crate) fn was_ended_by_host(&self, vm: VmId) -> bool {
+        // The news may be a moment later than the state.
+        const PATIENCE: Duration = Duration::from_millis(200);
+        const LOOK: Duration = Duration::from_millis(5);
+        let begun = Instant::now();
+        loop {
+            let known = lock(&self.downs).get(&vm).copied();
+            if known.is_some() || begun.elapsed() > PATIENCE {
+                return known.unwrap_or(false);
+            }
+            std::thread::sleep(LOOK);
+        }
+    }
+
+    fn note(&self, vm: VmId, event: u32, detail: u32) {
+        // Guests that are not ours are among them, and of some nothing more is ever heard.
+        const DOWNS_MAX: usize = 10_000;
+        let mut downs = lock(&self.downs);
+        match event {
+            sys::VIR_DOMAIN_EVENT_SHUTDOWN => {
+                if downs.len() >= DOWNS_MAX {
+                    downs.clear();
+                }
+                downs.insert(vm, detail == sys::VIR_DOMAIN_EVENT_SHUTDOWN_HOST);
+            }
+            sys::VIR_DOMAIN_EVENT_STARTED | sys::VIR_DOMAIN_EVENT_UNDEFINED => {
+                downs.remove(&vm);
+                lock(&self.asked).remove(&vm);
+            }
+            _ => {}
+        }
+        drop(downs);
+        let _ = self.changes.send(vm);
+    }
+}
+
+/// Passes on what a connection tells, as long as it lives.
+pub(crate) struct Listener {
+    connect: Connect,
+    callback: c_int,
+}
+
+impl Listener {
+    pub(crate) fn hears(&self) -> bool {
+        is_whole(&self.connect)
+    }
+}
+
+impl Drop for Listener {
+    fn drop(&mut self) {
+        // A callback that stays registered keeps its connection in memory, broken or not.
+        // SAFETY: the connection lives as long as the reference.
+        unsafe { sys::virConnectDomainEventDeregisterAny(self.connect.as_ptr(), self.callback) };
+    }
+}
+
+/// Starts the event loop, which must be before the first connection.
+pub(crate) fn start() -> Result<()> {
+    event::event_register_default_impl()?;
+    std::thread::Builder::new().name("libvirt-events".to_owned()).spawn(|| {
+        loop {
+            if let Err(error) = event::event_run_default_impl() {
+                tracing::warn!(%error, "libvirt's event loop");
+                std::thread::sleep(std::time::Duration::from_secs(1));
+            }
+        }
+    })?;
+    // libvirt prints every error unless it is told where to.
+    // SAFETY: the function has the signature libvirt asks for and keeps nothing.
+    unsafe { sys::virSetErrorFunc(std::ptr::null_mut(), Some(quiet)) };
+    Ok(())
+}
+
+unsafe extern "C" fn quiet(_: *mut c_void, _: sys::virErrorPtr) {}
+
+/// Has `news` told of every domain that changes.
+pub(crate) fn listen(connect: Connect, news: &Arc<News>) -> Result<Listener> {
+    let opaque = Box::into_raw(Box::new(news.clone())).cast::<c_void>();
+    // SAFETY: a lifecycle callback is passed as the generic type, as libvirt's documentation asks;
+    // libvirt owns `opaque` from here on and gives it back to `release` once.
+    let callback = unsafe {
+        let callback: sys::virConnectDomainEventGenericCallback = Some(std::mem::transmute::<
+            unsafe extern "C" fn(
+                sys::virConnectPtr,
+                sys::virDomainPtr,
+                c_int,
+                c_int,
+                *mut c_void,
+            ) -> c_int,
+            unsafe extern "C" fn(sys::virConnectPtr, sys::virDomainPtr, *mut c_void),
+        >(lifecycle));
+        sys::virConnectDomainEventRegisterAny(
+            connect.as_ptr(),
+            std::ptr::null_mut(),
+            sys::VIR_DOMAIN_EVENT_ID_LIFECYCLE as c_int,
+            callback,
+            opaque,
+            Some(release),
+        )
+    };
+    if callback < 0 {
+        bail!("cannot listen for libvirt's events: {}", virt::error::Error::last_error());
+    }
+    Ok(Listener { connect, callback })
+}
+
+unsafe extern "C" fn lifecycle(
+    _: sys::virConnectPtr,
+    domain: sys::virDomainPtr,
+    event: c_int,
+    detail: c_int,
+    opaque: *mut c_void,
+) -> c_int {
+    const LENGTH: usize = sys::VIR_UUID_BUFLEN as usize;
+    let mut uuid = [0_u8; LENGTH];
+    // SAFETY: libvirt passes a live domain, the buffer has the documented length, and `opaque` is
+    // what was registered.
+    let news = unsafe {
+        if sys::virDomainGetUUID(domain, uuid.as_mut_ptr()) < 0 {
+            return 0;
+        }
+        &*opaque.cast::<Arc<News>>()
+    };
+    let number = |number| u32::try_from(number).unwrap_or(u32::MAX);
+    news.note(VmId::from_bytes(uuid), number(event), number(detail));
+    0
+}
+
+unsafe extern "C" fn release(opaque: *mut c_void) {
+    // SAFETY: made by `Box::into_raw` in `listen`, and released once.
+    drop(unsafe { Box::from_raw(opaque.cast::<Arc<News>>()) });
+}
+
+/// The machine's boot, which the kernel names.
+pub(crate) fn boot_id() -> std::io::Result<String> {
+    Ok(std::fs::read_to_string("/proc/sys/kernel/random/boot_id")?.trim().to_owned())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn who_had_a_guest_go_down_is_known_until_it_starts_again() {
+        let (news, vm) = (News::new(), VmId::from_u128(7));
+        let down = |detail| news.note(vm, sys::VIR_DOMAIN_EVENT_SHUTDOWN, detail);
+        assert!(!news.was_ended_by_host(vm), "nothing was heard of it");
+        down(sys::VIR_DOMAIN_EVENT_SHUTDOWN_HOST);
+        news.note(vm, sys::VIR_DOMAIN_EVENT_STOPPED, sys::VIR_DOMAIN_EVENT_STOPPED_SHUTDOWN);
+        assert!(news.was_ended_by_host(vm));
+        news.note(vm, sys::VIR_DOMAIN_EVENT_STARTED, 0);
+        assert!(!news.was_ended_by_host(vm));
+        down(sys::VIR_DOMAIN_EVENT_SHUTDOWN_GUEST);
+        assert!(!news.was_ended_by_host(vm));
+    }
+}

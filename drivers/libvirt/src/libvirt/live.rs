@@ -1,0 +1,221 @@
+//! What libvirt says of a domain that is there.
+
+use std::{iter::successors, path::PathBuf};
+
+use drivers::{DriverError, ErrorKind};
+use serde::{Deserialize, de::IgnoredAny};
+use virt::domain::Domain;
+
+#[derive(Deserialize)]
+struct Live {
+    devices: LiveDevices,
+}
+
+#[derive(Deserialize)]
+struct LiveDevices {
+    #[serde(default)]
+    disk: Vec<LiveDisk>,
+    #[serde(default)]
+    interface: Vec<LiveCard>,
+}
+
+#[derive(Deserialize)]
+struct LiveDisk {
+    source: Option<LiveSource>,
+    target: LiveTarget,
+    serial: Option<String>,
+    readonly: Option<IgnoredAny>,
+    mirror: Option<LiveMirror>,
+    #[serde(rename = "backingStore")]
+    below: Option<LiveLayer>,
+}
+
+#[derive(Deserialize)]
+struct LiveLayer {
+    #[serde(rename = "@index")]
+    index: Option<u32>,
+    #[serde(rename = "backingStore")]
+    below: Option<Box<LiveLayer>>,
+}
+
+#[derive(Deserialize)]
+struct LiveMirror {
+    #[serde(rename = "@job")]
+    job: Option<String>,
+    #[serde(rename = "@ready")]
+    ready: Option<String>,
+    source: Option<LiveSource>,
+}
+
+#[derive(Deserialize)]
+struct LiveSource {
+    #[serde(rename = "@file")]
+    file: Option<PathBuf>,
+}
+
+#[derive(Deserialize)]
+struct LiveTarget {
+    #[serde(rename = "@dev")]
+    device: String,
+}
+
+#[derive(Deserialize)]
+struct LiveCard {
+    mac: LiveMac,
+    source: Option<LiveNetwork>,
+}
+
+#[derive(Deserialize)]
+struct LiveMac {
+    #[serde(rename = "@address")]
+    address: String,
+}
+
+#[derive(Deserialize)]
+struct LiveNetwork {
+    #[serde(rename = "@network")]
+    network: Option<String>,
+    #[serde(rename = "@bridge")]
+    bridge: Option<String>,
+}
+
+/// A disk that a guest has.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Attached {
+    /// Its name in the definition.
+    pub(crate) target: String,
+    /// The layer that is written.
+    pub(crate) file: PathBuf,
+    /// The serial number of a volume.
+    pub(crate) serial: Option<String>,
+    pub(crate) is_written: bool,
+    /// The copy to which it is going.
+    pub(crate) mirror: Option<Mirror>,
+    /// libvirt's numbers of the layers below that one, from the top.
+    pub(crate) below: Vec<u32>,
+}
+
+/// A copy that QEMU makes of what a guest writes.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Mirror {
+    pub(crate) file: PathBuf,
+    /// Whether it has all.
+    pub(crate) is_ready: bool,
+}
+
+impl LiveMirror {
+    /// Merges look the same, but for their name.
+    fn copy(self) -> Option<Mirror> {
+        let file = self.source?.file.filter(|_| self.job.as_deref() == Some("copy"))?;
+        Some(Mirror { file, is_ready: self.ready.as_deref() == Some("yes") })
+    }
+}
+
+/// A network card that a guest has.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Card {
+    pub(crate) mac: String,
+    /// The network of libvirt that it is on, or else the bridge.
+    pub(crate) network: Option<String>,
+    pub(crate) bridge: Option<String>,
+}
+
+fn read(definition: &str) -> Result<LiveDevices, DriverError> {
+    let live: Live = quick_xml::de::from_str(definition).map_err(|error| {
+        DriverError::new(ErrorKind::Protocol, format!("libvirt's definition: {error}"))
+    })?;
+    Ok(live.devices)
+}
+
+fn live(domain: &Domain) -> Result<LiveDevices, DriverError> {
+    read(&domain.xml_desc(0).map_err(|error| crate::libvirt::error::libvirt(&error))?)
+}
+
+/// All disks of a domain.
+pub(crate) fn disks(domain: &Domain) -> Result<Vec<Attached>, DriverError> {
+    Ok(live(domain)?.disks())
+}
+
+/// All network cards of a domain.
+pub(crate) fn cards(domain: &Domain) -> Result<Vec<Card>, DriverError> {
+    Ok(live(domain)?.cards())
+}
+
+impl LiveDevices {
+    fn disks(self) -> Vec<Attached> {
+        let attached = |disk: LiveDisk| Attached {
+            target: disk.target.device,
+            file: disk.source.and_then(|source| source.file).unwrap_or_default(),
+            serial: disk.serial,
+            is_written: disk.readonly.is_none(),
+            mirror: disk.mirror.and_then(LiveMirror::copy),
+            below: successors(disk.below.as_ref(), |layer| layer.below.as_deref())
+                .map_while(|layer| layer.index)
+                .collect(),
+        };
+        self.disk.into_iter().map(attached).collect()
+    }
+
+    fn cards(self) -> Vec<Card> {
+        let card = |card: LiveCard| {
+            let (network, bridge) =
+                card.source.map_or((None, None), |source| (source.network, source.bridge));
+            let bridge = bridge.filter(|_| network.is_none());
+            Card { mac: card.mac.address.to_lowercase(), network, bridge }
+        };
+        self.interface.into_iter().map(card).collect()
+    }
+}
+
+/// The host in a libvirt address: `qemu+tcp://HOST/system`.
+pub(crate) fn host_of(address: &str) -> Option<&str> {
+    let rest = address.split_once("://")?.1;
+    let host = rest.split(['/', '?']).next()?;
+    let host = host.rsplit_once('@').map_or(host, |(_, host)| host);
+    let bare = match host.rsplit_once(':') {
+        // A port, unless the colon is one of an IPv6 address.
+        Some((bare, port)) if !port.is_empty() && port.bytes().all(|b| b.is_ascii_digit()) => bare,
+        _ => host,
+    };
+    (!bare.is_empty()).then_some(bare)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_guests_devices_are_read() {
+        let live = "<domain type='qemu' id='1'><devices>\
+            <disk type='file' device='disk'><driver name='qemu' type='qcow2'/>\
+            <source file='/vm/root.4.qcow2' index='4'/><backingStore type='file' index='2'><format type='qcow2'/>\
+            <source file='/vm/root.qcow2'/><backingStore/></backingStore><target dev='vda' bus='virtio'/></disk>\
+            <disk type='file' device='disk'><source file='/vm/seed.iso'/><target dev='vdb'/><readonly/></disk>\
+            <disk type='file' device='disk'><source file='/v/1/disk.qcow2'/><target dev='vdaa'/>\
+            <mirror type='file' file='/w/1/disk.qcow2' format='qcow2' job='copy' ready='yes'><format type='qcow2'/>\
+            <source file='/w/1/disk.qcow2' index='4'/><backingStore/></mirror><serial>0199aabb</serial></disk>\
+            <interface type='network'><mac address='52:54:00:AA:00:01'/>\
+            <source network='novacron-nat' portid='x' bridge='novacron0'/></interface>\
+            <interface type='bridge'><mac address='52:54:00:aa:00:02'/><source bridge='br0'/></interface>\
+            </devices></domain>";
+        let disks = read(live).unwrap().disks();
+        let told = disks.iter().map(|disk| (&*disk.target, &*disk.file, disk.is_written));
+        assert!(told.eq([
+            ("vda", "/vm/root.4.qcow2".as_ref(), true),
+            ("vdb", "/vm/seed.iso".as_ref(), false),
+            ("vdaa", "/v/1/disk.qcow2".as_ref(), true),
+        ]));
+        assert_eq!(disks[2].serial.as_deref(), Some("0199aabb"));
+        let mirror = Mirror { file: "/w/1/disk.qcow2".into(), is_ready: true };
+        assert_eq!((&disks[0].mirror, &disks[2].mirror), (&None, &Some(mirror)));
+        let text = |text: &str| Some(text.to_owned());
+        let card = |mac: &str, network, bridge| Card { mac: mac.to_owned(), network, bridge };
+        assert_eq!(
+            read(live).unwrap().cards(),
+            [
+                card("52:54:00:aa:00:01", text("novacron-nat"), None),
+                card("52:54:00:aa:00:02", None, text("br0")),
+            ]
+        );
+    }
+}

@@ -1,0 +1,68 @@
+//! Whether an instance may leave its host, and with which disks.
+
+use domain::vm::Layer;
+use drivers::{DriverError, ErrorKind};
+use virt::{domain::Domain, sys};
+
+use crate::{
+    disk::{
+        definition,
+        in_use::is_linked,
+        layer::{self, Disk},
+        volume,
+    },
+    host::Inner,
+    libvirt::{block_job, live},
+    record::Record,
+};
+
+impl Inner {
+    /// Refuses to send disks of this host of which more than what the guest writes would have to be copied: the rest would be
+    /// lost. Merges of the others end; they begin anew where the guest lands.
+    pub(crate) fn may_leave(&self, domain: &Domain) -> Result<(), DriverError> {
+        let refused = |message: &str| Err(DriverError::new(ErrorKind::Conflict, message));
+        let is_active = domain.is_active().map_err(|error| self.failed(&error))?;
+        for disk in live::disks(domain)?.into_iter().filter(|disk| disk.is_written) {
+            if self.is_pooled(&disk.file) {
+                if is_active {
+                    block_job::stop(domain, &disk.target)?;
+                }
+            } else if volume::is_one(&disk.file) {
+                return refused(
+                    "the VM has a volume that lies on this host; detach the volume before the VM is migrated",
+                );
+            } else {
+                let disk = Disk::own(layer::of(&disk.file).0);
+                let stack = disk.stack()?;
+                if stack.top() == Some(Layer::FIRST) {
+                    continue;
+                }
+                // What others rest on, too, is never merged.
+                let is_shared = stack.layers().any(|layer| is_linked(&disk.file(layer)));
+                return refused(if is_shared {
+                    "the VM's disks on this host share data with a clone, or with the VM that it was cloned from; move them \
+                     to a pool with `novacron vm move-disks`, then migrate the VM"
+                } else {
+                    "the VM's disks on this host have snapshots, or one is being merged; delete the VM's snapshots, wait a \
+                     few minutes, then migrate it"
+                });
+            }
+        }
+        Ok(())
+    }
+
+    /// Starts the QEMU of an instance at rest, which only sends its disks.
+    pub(crate) fn start_to_send(
+        &self,
+        domain: &Domain,
+        record: &Record,
+    ) -> Result<(), DriverError> {
+        let flags = sys::VIR_DOMAIN_XML_INACTIVE | sys::VIR_DOMAIN_XML_SECURE;
+        let definition = domain.xml_desc(flags).map_err(|error| self.failed(&error))?;
+        self.make_named_networks(&definition, record)?;
+        let newest = self.connect()?.define_domain_xml(&definition::newest(&definition)?);
+        newest.map_err(|error| self.failed(&error))?;
+        let flags = sys::VIR_DOMAIN_START_PAUSED | sys::VIR_DOMAIN_START_FORCE_BOOT;
+        domain.create_with_flags(flags).map_err(|error| self.failed(&error))
+    }
+}

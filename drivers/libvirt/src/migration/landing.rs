@@ -1,0 +1,274 @@
+//! Where a guest lands: the paths that differ from host to host. Everything else of an instance that moves
+//! is as the sending host's libvirt has it, down to the machine's version and each device's address.
+
+use std::path::{Path, PathBuf};
+
+use drivers::{DriverError, ErrorKind, Order};
+use quick_xml::{
+    Reader, Writer,
+    events::{BytesStart, BytesText, Event},
+};
+use serde::{Deserialize, Serialize};
+
+use crate::{
+    disk::{
+        definition::file_of,
+        layer,
+        volume::{self, Device},
+    },
+    guest::{
+        display::Graphics,
+        xml::{self, Parts},
+    },
+};
+
+/// The paths of one instance on one host, and the fence under which it was made there.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct Places {
+    fence: u64,
+    kernel: Option<PathBuf>,
+    initrd: Option<PathBuf>,
+    /// In the order of the disks' names, the seed last, then volumes. Behind them the screen's socket: an older driver would
+    /// stop at a field for it, and takes this for one disk more than the guest has.
+    disks: Vec<PathBuf>,
+    console_socket: PathBuf,
+    console_log: PathBuf,
+    /// What its UEFI remembers.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    nvram: Option<PathBuf>,
+}
+
+impl Places {
+    pub(crate) fn of(order: &Order, parts: &Parts) -> Places {
+        Places {
+            fence: order.fence.as_u64(),
+            kernel: parts.kernel.clone(),
+            initrd: parts.initrd.clone(),
+            disks: (parts.disks.iter().chain(&parts.seed))
+                .chain(parts.volumes.iter().map(Device::file))
+                .cloned()
+                .chain([xml::screen_socket(&parts.directory)])
+                .collect(),
+            console_socket: xml::console_socket(&parts.directory),
+            console_log: xml::console_log(&parts.directory),
+            nvram: parts.nvram.clone(),
+        }
+    }
+
+    pub(crate) fn write(&self) -> Result<String, DriverError> {
+        serde_json::to_string(self).map_err(|error| protocol(&error))
+    }
+
+    pub(crate) fn read(text: &str) -> Result<Places, DriverError> {
+        serde_json::from_str(text).map_err(|error| protocol(&error))
+    }
+
+    /// A live definition as it is to be at these places.
+    #[expect(clippy::wildcard_enum_match_arm, reason = "the enum is another crate's")]
+    pub(crate) fn apply(&self, live: &str) -> Result<String, DriverError> {
+        let mut reader = Reader::from_str(live);
+        let mut writer = Writer::new(Vec::new());
+        let mut path: Vec<String> = Vec::new();
+        loop {
+            let event = match reader.read_event().map_err(|error| protocol(&error))? {
+                Event::Eof => break,
+                // The chain of a disk's files is found anew where it lands.
+                Event::Start(element) if is_chain(&path, &element) => {
+                    reader.read_to_end(element.name()).map_err(|error| protocol(&error))?;
+                    continue;
+                }
+                Event::Empty(element) if is_chain(&path, &element) => continue,
+                Event::Start(element) if is_screen(&path, &element) => {
+                    reader.read_to_end(element.name()).map_err(|error| protocol(&error))?;
+                    writer.get_mut().extend(self.screen()?.into_bytes());
+                    continue;
+                }
+                Event::Empty(element) if is_screen(&path, &element) => {
+                    writer.get_mut().extend(self.screen()?.into_bytes());
+                    continue;
+                }
+                Event::Start(element) => {
+                    path.push(name(&element));
+                    Event::Start(self.placed(&path, element)?)
+                }
+                Event::Empty(element) => {
+                    path.push(name(&element));
+                    let placed = self.placed(&path, element)?;
+                    path.pop();
+                    Event::Empty(placed)
+                }
+                Event::End(end) => {
+                    path.pop();
+                    Event::End(end)
+                }
+                Event::Text(text) => match self.text(&path) {
+                    Some(place) => Event::Text(BytesText::new(place).into_owned()),
+                    None => Event::Text(text),
+                },
+                other => other,
+            };
+            writer.write_event(event).map_err(|error| protocol(&error))?;
+        }
+        String::from_utf8(writer.into_inner()).map_err(|error| protocol(&error))
+    }
+
+    /// Where a disk of the guest lies. Which of its layers is written only the sending host knows.
+    fn disk(&self, file: &Path) -> Option<PathBuf> {
+        let known = |path: &Path| {
+            let (first, _) = layer::of(path);
+            let volume = volume::is_one(path).then(|| first.parent()?.file_name()).flatten();
+            (volume.map(ToOwned::to_owned), first.file_name().map(ToOwned::to_owned))
+        };
+        let place = self.disks.iter().find(|place| known(place) == known(file))?;
+        Some(place.with_file_name(file.file_name()?))
+    }
+
+    /// An element with its path, if it has one that differs.
+    fn placed<'a>(
+        &self,
+        path: &[String],
+        element: BytesStart<'a>,
+    ) -> Result<BytesStart<'a>, DriverError> {
+        let (key, value) = if is(path, &["domain", "devices", "disk", "source"]) {
+            let file = file_of(&element)?.unwrap_or_default();
+            let place = self.disk(Path::new(&file));
+            let place = place.ok_or_else(|| {
+                protocol(&"the guest has more disks than the target host expects")
+            })?;
+            ("file", text_of(&place)?.to_owned())
+        } else if is(path, &["domain", "devices", "serial", "source"])
+            || is(path, &["domain", "devices", "console", "source"])
+        {
+            ("path", text_of(&self.console_socket)?.to_owned())
+        } else if is(path, &["domain", "devices", "serial", "log"])
+            || is(path, &["domain", "devices", "console", "log"])
+        {
+            ("file", text_of(&self.console_log)?.to_owned())
+        } else if is(path, &["domain", "os", "nvram", "source"]) {
+            let nvram = self.nvram.as_deref();
+            let nvram = nvram.ok_or_else(|| protocol(&"the target host expects no UEFI"))?;
+            ("file", text_of(nvram)?.to_owned())
+        } else if is(path, &["domain", "metadata", "novacron:body"]) {
+            ("fence", self.fence.to_string())
+        } else {
+            return Ok(element);
+        };
+        let mut placed = BytesStart::new(name(&element));
+        for attribute in element.attributes() {
+            let attribute = attribute.map_err(|error| protocol(&error))?;
+            if attribute.key.as_ref() == key.as_bytes() {
+                placed.push_attribute((key, value.as_str()));
+            } else {
+                placed.push_attribute(attribute);
+            }
+        }
+        Ok(placed)
+    }
+
+    /// The screen, written anew: libvirt has several forms for it. Where an older driver expects none libvirt finds a place.
+    fn screen(&self) -> Result<String, DriverError> {
+        let socket = self.disks.iter().rfind(|path| xml::is_screen_socket(path));
+        let screen = Graphics::at(socket.cloned());
+        quick_xml::se::to_string(&screen).map_err(|error| protocol(&error))
+    }
+
+    /// What the text at a path becomes, if it is a place.
+    fn text(&self, path: &[String]) -> Option<&str> {
+        let place = if is(path, &["domain", "os", "kernel"]) {
+            &self.kernel
+        } else if is(path, &["domain", "os", "initrd"]) {
+            &self.initrd
+        } else {
+            return None;
+        };
+        place.as_ref()?.to_str()
+    }
+}
+
+fn is(path: &[String], wanted: &[&str]) -> bool {
+    path.iter().map(String::as_str).eq(wanted.iter().copied())
+}
+
+fn name(element: &BytesStart) -> String {
+    String::from_utf8_lossy(element.name().as_ref()).into_owned()
+}
+
+fn is_chain(path: &[String], element: &BytesStart) -> bool {
+    is(path, &["domain", "devices", "disk"]) && element.name().as_ref() == b"backingStore"
+}
+
+fn is_screen(path: &[String], element: &BytesStart) -> bool {
+    is(path, &["domain", "devices"]) && element.name().as_ref() == b"graphics"
+}
+
+fn text_of(path: &Path) -> Result<&str, DriverError> {
+    path.to_str().ok_or_else(|| protocol(&"a path is not valid UTF-8"))
+}
+
+fn protocol(error: &dyn std::fmt::Display) -> DriverError {
+    DriverError::new(ErrorKind::Protocol, format!("where the guest lands: {error}"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Above all not the CPU, whatever newer guests get.
+    #[test]
+    fn only_the_places_change() {
+        let places = Places {
+            fence: 9,
+            kernel: Some("/there/kernel".into()),
+            initrd: None,
+            disks: vec!["/there/a".into(), "/there/b".into(), "/there/qemu/screen".into()],
+            console_socket: "/there/sock".into(),
+            console_log: "/there/log".into(),
+            nvram: Some("/there/nvram".into()),
+        };
+        let live = "<domain type='qemu' id='3'>\
+            <metadata><novacron:body vm='v' fence='1'/></metadata>\
+            <cpu mode='custom' match='exact'><model fallback='forbid'>qemu64</model></cpu>\
+            <os><type machine='pc-q35-7.2'>hvm</type><loader secure='no'>/code</loader>\
+            <nvram template='/vars'><source file='/here/nvram'/></nvram><kernel>/here/kernel</kernel>\
+            <cmdline>a &amp; b machine=\"q35\"</cmdline></os><devices>\
+            <disk><source file='/here/a' index='1'/><backingStore><source file='/here/base'/>\
+            <backingStore/></backingStore><target dev='vda'/></disk>\
+            <disk><source file='/here/b'/><backingStore/><target dev='vdb'/></disk>\
+            <serial><source mode='bind' path='/here/sock'/><log file='/here/log' append='on'/></serial>\
+            <console><source mode='bind' path='/here/sock'/></console>\
+            <graphics type='vnc' socket='/here/qemu/screen'>\n</graphics><video/></devices></domain>";
+        let there = "<domain type='qemu' id='3'>\
+            <metadata><novacron:body vm=\"v\" fence=\"9\"/></metadata>\
+            <cpu mode='custom' match='exact'><model fallback='forbid'>qemu64</model></cpu>\
+            <os><type machine='pc-q35-7.2'>hvm</type><loader secure='no'>/code</loader>\
+            <nvram template='/vars'><source file=\"/there/nvram\"/></nvram><kernel>/there/kernel</kernel>\
+            <cmdline>a &amp; b machine=\"q35\"</cmdline></os><devices>\
+            <disk><source file=\"/there/a\" index=\"1\"/><target dev='vda'/></disk>\
+            <disk><source file=\"/there/b\"/><target dev='vdb'/></disk>\
+            <serial><source mode=\"bind\" path=\"/there/sock\"/>\
+            <log file=\"/there/log\" append=\"on\"/></serial>\
+            <console><source mode=\"bind\" path=\"/there/sock\"/></console>\
+            <graphics type=\"vnc\" sharePolicy=\"ignore\">\
+            <listen type=\"socket\" socket=\"/there/qemu/screen\"/></graphics>\
+            <video/></devices></domain>";
+        assert_eq!(places.apply(live).unwrap(), there);
+        assert_eq!(Places::read(&places.write().unwrap()).unwrap(), places);
+        // An older driver expects no screen.
+        let older = Places { disks: places.disks[..2].to_vec(), ..places.clone() };
+        let there = there.replace(" socket=\"/there/qemu/screen\"", "");
+        assert_eq!(older.apply(live).unwrap(), there);
+        // Where a volume was detached the next one does not get its place.
+        let disks = ["/p/vms/1/root.qcow2", "/p/volumes/7/disk.qcow2", "/p/volumes/8/disk.qcow2"];
+        let pooled = Places { disks: disks.map(PathBuf::from).into(), ..places.clone() };
+        for (here, there) in [
+            ("/q/volumes/8/disk.4.qcow2", Some("/p/volumes/8/disk.4.qcow2")),
+            ("/q/vms/1/root.9.qcow2", Some("/p/vms/1/root.9.qcow2")),
+            ("/q/volumes/9/disk.qcow2", None),
+        ] {
+            assert_eq!(pooled.disk(Path::new(here)), there.map(PathBuf::from), "{here}");
+        }
+        let fewer = Places { disks: vec!["/there/a".into()], ..places };
+        assert_eq!(fewer.apply(live).unwrap_err().kind, ErrorKind::Protocol);
+    }
+}
