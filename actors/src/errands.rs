@@ -25,6 +25,10 @@ impl<K: Ord, T: Send + 'static> Errands<K, T> {
         self.0.entry(key).or_insert_with(|| tokio::spawn(task));
     }
 
+    pub(crate) fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
     /// What has come of those that have ended since the last time.
     pub(crate) async fn ended(&mut self) -> Vec<(K, T)> {
         let all = mem::take(&mut self.0).into_iter();

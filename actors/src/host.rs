@@ -269,6 +269,7 @@ impl Actor for HostActor {
         if acts {
             state.gather(&view.state);
             state.sweep(&view.state).await;
+            state.remove_files(&view.state).await;
             state.copy_volumes(&view.state).await;
             state.dispatch(&me, &view.state).await;
             state.ask(&me, &view.state).await;

@@ -18,7 +18,7 @@ use std::{
 };
 
 use novacron_domain::{
-    Applier, State,
+    Applier, State, disk,
     envelope::Command,
     event::Change,
     host::{Capacity, Grant, HostCommand},
@@ -26,7 +26,7 @@ use novacron_domain::{
     limit::BATCH_MAX,
     table::Row,
     vm::VmCommand,
-    volume::{self, Volume, VolumeCommand},
+    volume::{Volume, VolumeCommand},
 };
 use world::{World, apply_as, grant, id, name, spec, with_rows};
 
@@ -70,7 +70,7 @@ fn cluster(vms: u128) -> State {
     apply(Command::Volume(create));
     let like = &applier.state().volumes[&volume];
     let deleted = (100..100 + vms).map(|n| {
-        let (pool, place) = (Some(name("unmounted")), Some(volume::Place::Pool(id(99))));
+        let (pool, place) = (Some(name("unmounted")), Some(disk::Place::Pool(id(99))));
         let row = Volume { id: id(n), pool, place, deleting: true, ..Volume::clone(like) };
         Change::Volume(Row::Put(Arc::new(row)))
     });

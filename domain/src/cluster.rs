@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 pub use crate::protocol::{PROTOCOL_OLDEST, PROTOCOL_VERSION};
 use crate::{
-    Draft, Revision, alert,
+    Draft, Feature, Revision, alert,
     credential::Credential,
     follow::{Consequence, follow},
     host,
@@ -194,7 +194,11 @@ fn raise(draft: &mut Draft, to: u32) -> Result<(), Rejected> {
         );
         return Rejected::unless_empty(vec![Violation::new("to", message)]);
     }
+    let had_lists = draft.state().has(Feature::SnapshotVolumes);
     draft.raise(to);
+    if !had_lists && draft.state().has(Feature::SnapshotVolumes) {
+        draft.then(Consequence::UpgradeDisks);
+    }
     Ok(())
 }
 

@@ -17,7 +17,7 @@ use std::collections::BTreeSet;
 pub(crate) use consequence::Consequence;
 
 use crate::{
-    Draft, Feature, host,
+    Draft, Feature, disk, host,
     id::{HostId, VmId},
     operation, vm,
 };
@@ -61,7 +61,7 @@ fn run_rechecks(draft: &mut Draft) {
         match draft.next_recheck() {
             Some(Recheck::HostReachability(host)) => host::heard(draft, host),
             Some(Recheck::Ended(host)) => host::guests_ended(draft, host),
-            Some(Recheck::Pools) => vm::clear_pools(draft),
+            Some(Recheck::Pools) => disk::protocol5::clear_all(draft),
             Some(Recheck::Place(vm)) => operation::begin(draft, vm),
             Some(Recheck::Vm(vm)) => {
                 settle(draft, vm);
@@ -79,12 +79,12 @@ fn run_rechecks(draft: &mut Draft) {
 /// Most VMs have nothing to settle, and each look at a table takes time.
 fn settle(draft: &mut Draft, id: VmId) {
     let Some(vm) = draft.state().vms.get(&id) else { return };
-    let (goes, has_changes) = (vm.deleting, vm::disks_are_changed(vm));
+    let (goes, has_changes) = (vm.deleting, vm.has_disk_changes());
     if goes {
-        host::forget_instances(draft, id);
+        vm::continue_deletion(draft, id);
     }
     if goes || has_changes {
-        vm::settle_disks(draft, id);
+        disk::reconcile(draft, id);
     }
     operation::settle(draft, id);
 }

@@ -29,7 +29,7 @@ pub use capability::{Capability, missing_migration};
 pub use capacity::Capacity;
 pub use command::{Grant, HostCommand};
 pub use fencing::{Evidence, Fencing};
-pub(crate) use fencing::{driven, forget_instances, guests_ended};
+pub(crate) use fencing::{driven, guests_ended};
 pub(crate) use lease::expire;
 pub use lease::{Absence, Lease, is_extended};
 pub use machine::Machine;
@@ -47,7 +47,7 @@ use std::{collections::BTreeSet, sync::Arc};
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    Draft, Fence, Revision, State,
+    Draft, Fence, Revision, State, disk,
     follow::{Recheck, RecheckQueue},
     id::{HostId, NodeId, OperationId, VmId},
     instance,
@@ -55,7 +55,6 @@ use crate::{
     name::Name,
     operation,
     table::{Resource, rename},
-    volume,
 };
 
 /// What a host is.
@@ -204,7 +203,7 @@ pub(crate) fn heard(draft: &mut Draft, id: HostId) {
     let vms: Vec<_> = state.instances_on(id).map(|instance| instance.vm).filter(busy).collect();
     operation::heard(draft, id, ready);
     if !ready {
-        volume::host_lost(draft, id);
+        disk::host_lost(draft, id);
         instance::withdraw_unprepared(draft, id);
     }
     for vm in vms {

@@ -81,7 +81,7 @@ pub struct Image {
     /// One disk, or a kernel with an initrd, or neither: a simulated host needs no bytes.
     pub files: Vec<File>,
     /// The size of the disk that it brings, MiB; 0 when it brings none, or none has measured it.
-    #[serde(default, skip_serializing_if = "is_zero")]
+    #[serde(default, skip_serializing_if = "crate::state::is_zero")]
     pub disk_mib: u32,
     /// Where it came from, for people.
     pub origin: String,
@@ -104,11 +104,6 @@ impl Image {
     pub fn disk(&self) -> Option<&File> {
         self.files.iter().find(|file| matches!(file.part, Part::Qcow2 | Part::Raw))
     }
-}
-
-/// What was not known when a row was written is not in it.
-pub(crate) const fn is_zero(mib: &u32) -> bool {
-    *mib == 0
 }
 
 impl Resource for Image {

@@ -35,6 +35,7 @@ mod decide;
 mod next_action;
 mod pair;
 mod placement;
+mod removal;
 mod rented;
 mod report;
 mod seen;
@@ -48,6 +49,7 @@ pub use next_action::Action;
 pub(crate) use pair::{has_yielded, incoming, retire};
 pub use placement::Place;
 pub(crate) use placement::{adopt, book, refusal, try_again};
+pub(crate) use removal::{Proof, remove};
 pub(crate) use rented::{expect_machine, may_stop, next_rental};
 pub use report::{Ended, Failure, Life, Observed, Report};
 pub(crate) use seen::{Seen, seen};
@@ -60,6 +62,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     Fence, Revision, State,
+    disk::Layer,
     follow::{Recheck, RecheckQueue},
     host::{Capacity, Host},
     id::{HostId, InstanceId, VmId},
@@ -67,7 +70,7 @@ use crate::{
     project,
     rental::{MachineRecord, Rental},
     table::{Resource, shift},
-    vm::{self, Layer, Vm, VmSpec},
+    vm::{Vm, VmSpec},
 };
 
 /// How far an instance is, as last seen.
@@ -199,10 +202,10 @@ pub struct Instance {
     #[serde(default)]
     pub starts: u32,
     /// Changes of its disks and cards that are done.
-    #[serde(default, skip_serializing_if = "vm::is_none")]
+    #[serde(default, skip_serializing_if = "crate::state::is_zero")]
     pub changes: u32,
     /// The newest layer of its disks that began with the guest's file systems frozen.
-    #[serde(default, skip_serializing_if = "vm::is_first")]
+    #[serde(default, skip_serializing_if = "crate::state::is_zero")]
     pub frozen: Layer,
     /// How it ended the last time.
     #[serde(default)]

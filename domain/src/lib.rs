@@ -19,6 +19,7 @@ pub mod setting;
 pub mod token;
 
 // These resources run VMs and store their disks.
+pub mod disk;
 pub mod host;
 pub mod image;
 pub mod instance;

@@ -55,7 +55,7 @@ use crate::{
     project,
     table::{Resource, shift},
     trace::Trace,
-    vm::{self, Desired},
+    vm::Desired,
 };
 
 /// How far an operation is.
@@ -157,7 +157,7 @@ pub struct Operation {
     #[serde(default)]
     pub reboots: u32,
     /// The count of changes of the VM's disks that fulfils one.
-    #[serde(default, skip_serializing_if = "vm::is_none")]
+    #[serde(default, skip_serializing_if = "crate::state::is_zero")]
     pub changes: u32,
     /// Who asked.
     pub author: Principal,

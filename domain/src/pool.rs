@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::{
     State,
+    disk::OwnsDisks,
     host::Room,
     id::{HostId, PoolId},
     name::Name,
@@ -14,7 +15,6 @@ use crate::{
     setting::Key,
     table::Sums,
     vm::Vm,
-    volume::{Copies, Place, Volume},
 };
 
 /// Where something is booked.
@@ -52,56 +52,23 @@ impl Vm {
     /// What its disks may come to take of its pool, MiB.
     #[must_use]
     pub fn pooled_mib(&self) -> u64 {
-        if self.spec.pool.is_some() { self.disks_mib() } else { 0 }
-    }
-
-    /// What its disks may come to take, MiB.
-    pub(crate) fn disks_mib(&self) -> u64 {
-        let disks = self.spec.disks.iter().map(|disk| u64::from(disk.size_mib));
-        let root = u64::from(self.spec.root_disk_mib) + u64::from(self.image_disk_mib);
-        root + disks.sum::<u64>()
-    }
-
-    fn booking(&self) -> Option<(Account, u64)> {
-        let account = match (self.pool, &self.spec.pool) {
-            (Some(id), _) => Account::Of(id),
-            (None, Some(name)) if !self.deleting => Account::Named(name.clone()),
-            (None, _) => return None,
-        };
-        Some((account, self.pooled_mib()))
+        if self.spec.pool.is_some() { self.size_mib() } else { 0 }
     }
 }
 
-impl Volume {
-    fn booking(&self) -> Option<(Account, u64)> {
-        let account = match (self.pool_with_identity(), &self.pool) {
-            (Some((_, id)), _) => Account::Of(id),
-            (None, Some(name)) if !self.deleting => Account::Named(name.clone()),
-            (None, _) => return None,
-        };
-        Some((account, self.size_mib.into()))
-    }
-}
-
-/// What disks of this size take of the pool to which they are being moved.
-fn coming(copies: &Copies, size_mib: u64) -> Option<(Account, u64)> {
-    match copies.moving.as_ref()?.to.place {
-        Place::Pool(id) => Some((Account::Of(id), size_mib)),
-        Place::Host(_) => None,
-    }
-}
-
-/// Counts a VM whose row has changed.
-pub(crate) fn vm_changed(booked: &mut Booked, old: Option<&Vm>, new: Option<&Vm>) {
-    booked.shift(old.and_then(Vm::booking), new.and_then(Vm::booking));
-    let coming = |vm: &Vm| coming(&vm.copies, vm.disks_mib());
-    booked.shift(old.and_then(coming), new.and_then(coming));
-}
-
-/// Counts a volume whose row has changed.
-pub(crate) fn volume_changed(booked: &mut Booked, old: Option<&Volume>, new: Option<&Volume>) {
-    booked.shift(old.and_then(Volume::booking), new.and_then(Volume::booking));
-    let coming = |volume: &Volume| coming(&volume.copies, volume.size_mib.into());
+/// Counts the disks of a row that has changed: in their pool, and in the pool to which they are being moved.
+pub(crate) fn reindex<R: OwnsDisks>(booked: &mut Booked, old: Option<&R>, new: Option<&R>) {
+    let current = |row: &R| match row.pool()? {
+        (_, Some(id)) => Some((Account::Of(id), row.size_mib())),
+        (name, None) => {
+            (!row.is_deleting()).then(|| (Account::Named(name.clone()), row.size_mib()))
+        }
+    };
+    booked.shift(old.and_then(current), new.and_then(current));
+    let coming = |row: &R| {
+        let pool = row.copies().moving.as_ref()?.to.place.pool()?;
+        Some((Account::Of(pool), row.size_mib()))
+    };
     booked.shift(old.and_then(coming), new.and_then(coming));
 }
 

@@ -12,6 +12,8 @@
 //! - `was_left_behind` in `instance/next_action.rs`
 //! - unsealed frames in `raft-store/src/wal/frame.rs`
 //!
+//! Only protocols 4 and 5 need `disk/protocol5.rs`.
+//!
 //! Code that opens data of protocol 4 is never deleted: logs, snapshots and backups of every release must open.
 
 use crate::State;
@@ -144,18 +146,18 @@ features! {
         PoolCopiesSurviveFailover,
         /// One project can fill only a share of the VMs, snapshots and queues.
         ProjectShares,
-        /// A volume that returns to its VM keeps the layers of its snapshots.
-        Reattach,
         /// A change to a provider reopens its closed machine types.
         ReopenZones,
         /// Reports and zones record why a provider refused a machine.
         Shortages,
-        /// Snapshots record which volumes they cover.
+        /// Snapshots name their volumes, which keep these layers whichever VM has them.
         SnapshotVolumes,
         /// Fingerprints cover only the fields that are set.
         SparseFingerprints,
         /// After a restore, a guest found on another host can replace the restored instance.
         Strays,
+        /// A deleted VM's disks in a pool are removed like other unused copies.
+        UnifiedRemoval,
         /// Instances that an unreachable host has not prepared are placed again.
         WithdrawUnprepared,
     }

@@ -43,15 +43,11 @@ pub struct Offer {
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub arm: bool,
     /// The list price of a spot machine, which the provider can take back; 0 when it has none of this type.
-    #[serde(default, skip_serializing_if = "is_zero")]
+    #[serde(default, skip_serializing_if = "crate::state::is_zero")]
     pub spot_price_micros_per_hour: u64,
     /// The disk that comes with it, MiB. 0: it has none, or disks are independent of types. Since protocol 6.
-    #[serde(default, skip_serializing_if = "is_zero")]
+    #[serde(default, skip_serializing_if = "crate::state::is_zero")]
     pub disk_mib: u32,
-}
-
-fn is_zero<T: Default + PartialEq>(number: &T) -> bool {
-    *number == T::default()
 }
 
 impl Region {

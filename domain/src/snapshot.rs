@@ -8,7 +8,7 @@ mod decide;
 mod volumes;
 
 pub use command::SnapshotCommand;
-pub(crate) use decide::{expire, give_up, lost, settle};
+pub(crate) use decide::{expire, remove, remove_all};
 pub use volumes::Coverage;
 
 use std::sync::Arc;
@@ -17,10 +17,11 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     Revision, State,
+    disk::Layer,
     id::{VmId, VolumeId},
     name::Name,
     table::{Resource, shift},
-    vm::{Layer, VmSpec},
+    vm::VmSpec,
 };
 
 /// Names a snapshot: its VM and its name there.
@@ -49,7 +50,8 @@ pub struct Snapshot {
     pub must_freeze: bool,
     /// What the VM was to be like.
     pub spec: Arc<VmSpec>,
-    /// The volumes that were attached, with their names, which outlast them here. Empty before protocol 6.
+    /// The volumes that it has beside the disks in `spec`, with their names, which outlast them here. Each keeps `layer`
+    /// for as long as this row exists, whichever VM has the volume. Empty before protocol 6.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub volumes: Vec<(VolumeId, Name)>,
     /// Lease time at which it is deleted, milliseconds; 0 for never. It counts once the snapshot is taken.
@@ -85,6 +87,13 @@ impl Resource for Snapshot {
     }
 
     fn reindex(state: &mut State, old: Option<&Snapshot>, new: Option<&Snapshot>) {
+        let layers = |row: &Snapshot| row.volumes.iter().map(|(id, _)| (*id, row.layer)).collect();
+        let [before, after]: [Vec<_>; 2] =
+            [old, new].map(|row| row.map(layers).unwrap_or_default());
+        if before != after {
+            before.iter().for_each(|layer| _ = state.indexes.kept_layers.remove(layer));
+            state.indexes.kept_layers.extend(after);
+        }
         let one = |row: &Snapshot| (row.project.clone(), 1);
         state.indexes.snapshot_counts.shift(old.map(one), new.map(one));
         let ends = |row: &Snapshot| row.taken && row.until_ms > 0;

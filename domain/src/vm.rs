@@ -9,7 +9,7 @@ mod batch;
 mod command;
 mod cpu;
 mod decide;
-mod disks;
+mod deletion;
 mod evacuate;
 mod failover;
 mod guest;
@@ -19,7 +19,6 @@ mod mac;
 mod mutability;
 mod outage;
 mod phase;
-mod pool;
 mod reference;
 mod relocate;
 mod selector;
@@ -36,12 +35,8 @@ pub use batch::Action;
 pub(crate) use batch::each;
 pub use command::{SpecPatch, VmCommand};
 pub use cpu::{CPU_DEFAULT, CPU_HOST, Cpus, missing_cpu};
-pub(crate) use decide::{create, delete, existing, forget_if_gone, idle, settled};
-pub use disks::{Disks, Layer, Origin, Plugged, Rollback, missing_disks};
-pub(crate) use disks::{
-    are_changed as disks_are_changed, is_first, is_none, reconfigure, release_volumes,
-    settle as settle_disks,
-};
+pub(crate) use decide::{create, existing, expect_no_rollback, idle, settled};
+pub(crate) use deletion::{continue_deletion, delete};
 pub use evacuate::may_migrate;
 pub(crate) use evacuate::{can_migrate, evacuate, send_home};
 pub use failover::{awaits_failover, failovers, is_failing_over, why_unknown};
@@ -54,12 +49,7 @@ pub use mutability::{FIELDS, Takes};
 pub(crate) use outage::go_down_with;
 pub use outage::is_down_with_host;
 pub use phase::Phase;
-pub use pool::missing_pool;
-pub(crate) use pool::{
-    clear as clear_pool, clear_all as clear_pools, note_cleared, note_made, placed,
-};
 pub(crate) use reference::Reference;
-pub(crate) use relocate::{any_copy_may_count, copy_removed, disks_copied, give_up_move, way};
 pub(crate) use selector::Selector;
 pub use spec::{Disk, Failover, Network, Nic, RunPolicy, VmSpec, default_priority};
 pub(crate) use take_back::{may_take_back, take_back};
@@ -72,14 +62,13 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     Revision, State,
+    disk::{self, Copies, Origin, Rollback},
     follow::{Recheck, RecheckQueue},
     host::Capacity,
     id::{HostId, ImageId, OperationId, PoolId, VmId},
-    image,
     name::Name,
-    pool as pools, project,
+    project,
     table::{Resource, rename, shift},
-    volume::Copies,
 };
 
 /// What the instance is wanted to be.
@@ -134,7 +123,7 @@ pub struct Vm {
     pub image: ImageId,
     /// The size of the disk that the image brings, MiB, where the spec leaves it to the image; 0 when that has none, or
     /// none that was measured.
-    #[serde(default, skip_serializing_if = "image::is_zero")]
+    #[serde(default, skip_serializing_if = "crate::state::is_zero")]
     pub image_disk_mib: u32,
     /// What the instance is wanted to be.
     pub desired: Desired,
@@ -183,7 +172,7 @@ pub struct Vm {
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub seeded: bool,
     /// Counts what was asked of its disks and cards while they are there; its instance reports how much of it is done.
-    #[serde(default, skip_serializing_if = "is_none")]
+    #[serde(default, skip_serializing_if = "crate::state::is_zero")]
     pub changes: u32,
     /// The way back to a snapshot that its disks are still to go.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -211,6 +200,11 @@ impl Vm {
     #[must_use]
     pub const fn is_taken_over(&self) -> bool {
         self.adopted && self.origin.is_none()
+    }
+
+    /// Whether its disks are more than its image and spec describe.
+    pub(crate) const fn has_disk_changes(&self) -> bool {
+        self.changes > 0 || self.origin.is_some()
     }
 
     /// What an instance of it takes of its host. Disks in a pool take nothing of it, unless they are to come to the host.
@@ -265,7 +259,7 @@ impl Resource for Vm {
             rename(&mut state.indexes.vm_names, old.map(entry), new.map(entry));
         }
         project::vm_changed(state, old, new);
-        pools::vm_changed(&mut state.indexes.pooled, old, new);
+        disk::reindex(state, old, new);
         let image = |vm: &Vm| (vm.image, vm.id);
         shift(&mut state.indexes.vms_by_image, old.map(image), new.map(image));
         if old.map(|vm| &vm.macs) != new.map(|vm| &vm.macs) {
@@ -278,7 +272,6 @@ impl Resource for Vm {
         let clones =
             |vm: &Vm| vm.origin.filter(|_| !vm.cloned).map(|origin| (origin.vm, origin.to, vm.id));
         shift(&mut state.indexes.clones, old.and_then(clones), new.and_then(clones));
-        state.indexes.file_work.update(old.map(Vm::file_work), new.map(Vm::file_work));
         let clears = |vm: &Vm| (vm.deleting && vm.pool.is_some()).then_some(vm.id);
         shift(&mut state.indexes.deleting_in_pools, old.and_then(clears), new.and_then(clears));
         state.indexes.vm_labels.update(old, new);

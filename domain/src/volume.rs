@@ -10,21 +10,12 @@
 //! It lies on the host of the VM that had it first, or in a pool. Only then is it made.
 
 mod command;
-mod copies;
 mod decide;
-mod file_work;
-mod files;
+mod deletion;
 mod relocate;
-mod removal;
 
 pub use command::VolumeCommand;
-pub(crate) use copies::is_first;
-pub use copies::{Copies, Moving};
-pub(crate) use decide::{settle, vm_gone};
-pub(crate) use file_work::FileWork;
-pub use files::{Copied, Errand, Files, Home, Whose};
-pub(crate) use relocate::{any_copy_may_count, host_lost, is_past_recall, moved};
-pub(crate) use removal::{forget_project, host_gone};
+pub(crate) use deletion::{continue_deletion, forget_project, vm_gone};
 
 use std::sync::Arc;
 
@@ -32,23 +23,13 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     Revision, State,
+    disk::{self, Copies, Home, Layer, Place},
     host::{Capacity, Host},
     id::{HostId, PoolId, VmId, VolumeId},
     name::Name,
-    pool, project,
+    project,
     table::{Resource, rename, shift},
-    vm::{Layer, Plugged},
 };
-
-/// Where a volume lies.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum Place {
-    /// On this host. Only a VM that is there can have it.
-    Host(HostId),
-    /// In this pool.
-    Pool(PoolId),
-}
 
 /// That a VM has a volume.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -56,7 +37,7 @@ pub enum Place {
 pub struct Attachment {
     /// Which VM.
     pub vm: VmId,
-    /// The newest layer when it came. Snapshots from before do not have it.
+    /// The newest layer when it was attached. The VM's newer snapshots have the volume.
     pub since: Layer,
     /// The change of the VM's disks with which it came.
     pub change: u32,
@@ -92,10 +73,6 @@ pub struct Volume {
     /// The VM that has it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub attached: Option<Attachment>,
-    /// The last attachment, while the volume is detached. That VM's snapshots keep their data of the volume until another
-    /// VM attaches it. Since protocol 6.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub previous: Option<Attachment>,
     /// Whether it is deleted with the VM that has it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub goes_with_vm: bool,
@@ -116,20 +93,18 @@ impl Volume {
     /// What it takes of the host that it lies on, or is to lie on.
     pub(crate) fn takes(&self) -> Option<(HostId, Capacity)> {
         let coming = self.copies.moving.as_ref().map(|moving| moving.to.place);
-        let host = self.place.into_iter().chain(coming).find_map(|place| match place {
-            Place::Host(host) => Some(host),
-            Place::Pool(_) => None,
-        });
-        Some((host?, self.size()))
+        Some((self.place.into_iter().chain(coming).find_map(Place::host)?, self.size()))
+    }
+
+    /// The location of the current copy, once a VM has had the volume.
+    pub(crate) fn location(&self) -> Option<Home> {
+        Some(Home { place: self.place?, pool: self.pool.clone(), copy: self.copies.counts })
     }
 
     /// The pool in which it lies, if it lies in one.
     #[must_use]
     pub fn pool_with_identity(&self) -> Option<(Name, PoolId)> {
-        match self.place? {
-            Place::Pool(id) => self.pool.clone().map(|name| (name, id)),
-            Place::Host(_) => None,
-        }
+        self.pool.clone().zip(self.place?.pool())
     }
 
     /// Its size, to compare with what hosts have.
@@ -139,7 +114,7 @@ impl Volume {
 
     /// Why a host cannot have it, worded to follow a count of hosts.
     pub(crate) fn missing(&self, host: &Host) -> Option<String> {
-        let home = self.home();
+        let home = self.location();
         let mut homes = home.iter().chain(self.copies.pivots_to());
         let misses = homes.any(|home| !home.is_seen_by(host));
         misses.then(|| format!("without volume {}", self.name))
@@ -174,10 +149,9 @@ impl Resource for Volume {
         rename(&mut state.indexes.volume_names, old.and_then(name), new.and_then(name));
         let vm = |row: &Volume| row.attached.map(|attached| (attached.vm, row.id));
         shift(&mut state.indexes.volumes_by_vm, old.and_then(vm), new.and_then(vm));
-        state.indexes.file_work.update(old.map(Volume::file_work), new.map(Volume::file_work));
+        disk::reindex(state, old, new);
         state.indexes.used.shift(old.and_then(Volume::takes), new.and_then(Volume::takes));
         project::volume_changed(state, old, new);
-        pool::volume_changed(&mut state.indexes.pooled, old, new);
     }
 }
 
@@ -212,23 +186,5 @@ impl State {
     /// Whether a volume is being detached from `vm`.
     pub(crate) fn is_detaching(&self, vm: VmId) -> bool {
         self.volumes_of(vm).any(|row| row.attached.is_some_and(|it| it.leaves.is_some()))
-    }
-
-    /// What `vm` is to have, in the order of attaching.
-    pub(crate) fn plugged(&self, vm: VmId) -> Vec<Plugged> {
-        let attached = |row: &Arc<Volume>| Some((row.attached?, row.clone()));
-        let mut all: Vec<_> = self.volumes_of(vm).filter_map(attached).collect();
-        all.retain(|(attached, _)| attached.leaves.is_none());
-        all.sort_by_key(|(attached, row)| (attached.since, row.id));
-        let plugged = |(attached, row): (Attachment, Arc<Volume>)| Plugged {
-            volume: row.id,
-            size_mib: row.size_mib,
-            pool: row.pool_with_identity(),
-            copy: row.copies.counts,
-            may_count: row.copies.may_count(Whose::Volume(row.id)),
-            made: row.made,
-            since: attached.since,
-        };
-        all.into_iter().map(plugged).collect()
     }
 }

@@ -6,12 +6,12 @@ use std::{collections::BTreeMap, path::PathBuf};
 use async_trait::async_trait;
 use domain::{
     Fence,
+    disk::{Errand, Files},
     host::{Capability, Shortage},
     id::VmId,
     operation::Progress,
     region::Offer,
     rental::MachineRecord,
-    volume::{Errand, Files},
 };
 
 use crate::{DriverError, ErrorKind, Order};
@@ -55,7 +55,7 @@ pub trait Reconfigure: Send + Sync {
     /// `order` is that of the VM that has them. Its guest may run, and writes to them meanwhile. When nothing remains to be
     /// copied, the answer says so, and goes on saying so until the errand lets the copy take their place. Then the guest goes
     /// over to it, and whoever starts it finds all that it has written, whatever dies at whatever moment: until an order names
-    /// the copy, it says that it [may count](domain::vm::Disks::may_count).
+    /// the copy, it says that it [may count](domain::disk::Disks::may_count).
     async fn copy_volume(
         &self,
         errand: &Errand,

@@ -109,15 +109,11 @@ pub trait Driver: Send + Sync + 'static {
         Ok(Space::default())
     }
 
-    /// Removes a VM's disks from a pool, once its instance is released and no other will need them.
-    /// The pool is one that has this name and this identity.
-    async fn discard(
-        &self,
-        vm: VmId,
-        fence: Fence,
-        pool: &Name,
-        identity: PoolId,
-    ) -> Result<(), DriverError>;
+    /// Removes all of a deleted VM's disks from the pool with this name and identity. Since protocol 6, only a driver that
+    /// lacks [`Capability::Disks`] gets this call; the others get [`Reconfigure::remove_volume`].
+    async fn discard(&self, _: VmId, _: Fence, pool: &Name, _: PoolId) -> Result<(), DriverError> {
+        Err(DriverError::new(ErrorKind::Permanent, format!("the driver has no pool {pool}")))
+    }
 
     /// Names instances that changed without being told to. A wake-up and no truth: whoever lags or
     /// misses some observes all.

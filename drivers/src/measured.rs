@@ -11,13 +11,13 @@ use std::{
 use async_trait::async_trait;
 use domain::{
     Fence,
+    disk::{Errand, Files},
     host::{Capability, Space},
     id::{PoolId, VmId},
     instance::Landing,
     name::Name,
     operation::Progress,
     vm::Cpus,
-    volume::{Errand, Files},
 };
 use telemetry::trace::{self, Span};
 use tokio::sync::broadcast;

@@ -4,11 +4,11 @@ use std::{collections::BTreeMap, path::PathBuf};
 
 use domain::{
     Fence,
+    disk::Layer,
     host::Capacity,
     id::{BootId, ClusterId, VmId},
     instance::Observed,
     name::Name,
-    vm::Layer,
 };
 
 use crate::{DriverError, Ownership};

@@ -8,11 +8,12 @@ use std::{
 
 use domain::{
     Fence,
+    disk::Disks,
     id::{Digest, PoolId, VmId},
     image::{Image, Part},
     name::Name,
     rental::Rental,
-    vm::{Disks, Mac, VmSpec},
+    vm::{Mac, VmSpec},
 };
 
 use crate::{DriverError, ErrorKind};

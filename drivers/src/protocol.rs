@@ -14,13 +14,14 @@ use std::sync::Arc;
 
 use domain::{
     Fence, codec,
+    disk::{Disks, Layer, Plugged},
     id::{Digest, VmId},
     image::Image,
     instance::{Ended, Landing, Observed},
     label::Labels,
     name::Name,
     operation::CopyPolicy,
-    vm::{Disks, Layer, PlacementRules, VmSpec},
+    vm::{PlacementRules, VmSpec},
 };
 use proto::driver as pb;
 use tonic::Status;
@@ -94,6 +95,24 @@ fn vm(text: &str) -> Result<VmId, DriverError> {
     text.parse().map_err(protocol)
 }
 
+fn write_earlier(volume: &Plugged) -> Option<(String, pb::Layers)> {
+    let numbers: Vec<_> = volume.earlier.iter().map(|layer| layer.as_u64()).collect();
+    (!numbers.is_empty()).then(|| (volume.volume.to_string(), pb::Layers { numbers }))
+}
+
+fn read_disks(order: &pb::Order) -> Result<Disks, DriverError> {
+    if order.disks.is_empty() {
+        return Ok(Disks::default());
+    }
+    let mut disks: Disks = codec::decode(&order.disks).map_err(protocol)?;
+    for volume in &mut disks.volumes {
+        if let Some(layers) = order.earlier_layers.get(&volume.volume.to_string()) {
+            volume.earlier = layers.numbers.iter().copied().map(Layer::from_u64).collect();
+        }
+    }
+    Ok(disks)
+}
+
 /// What the domain has for it, without what no driver needs: a driver of an earlier version stops at what it does not
 /// know.
 fn write_order(order: &Order) -> pb::Order {
@@ -119,6 +138,7 @@ fn write_order(order: &Order) -> pb::Order {
         } else {
             codec::encode(&order.disks).into()
         },
+        earlier_layers: order.disks.volumes.iter().filter_map(write_earlier).collect(),
         lease: order.lease.as_u64(),
         macs: order.macs.iter().map(ToString::to_string).collect(),
         seeded: order.seeded,
@@ -191,10 +211,7 @@ fn read_order(order: &pb::Order) -> Result<Order, DriverError> {
         },
         rental: None,
         disks_made: order.disks_made,
-        disks: match &order.disks {
-            none if none.is_empty() => Disks::default(),
-            disks => codec::decode(disks).map_err(protocol)?,
-        },
+        disks: read_disks(order)?,
         macs: order
             .macs
             .iter()

@@ -35,7 +35,7 @@ impl Task {
                 Action::Release => {
                     driver.release(vm, fence).await?;
                     self.discard().await?;
-                    more.cleared = self.discards;
+                    more.cleared = self.is_deleted;
                 }
                 Action::SetAside => {
                     let aside = Aside {
@@ -45,8 +45,7 @@ impl Task {
                         why: LEFT_BEHIND.to_owned(),
                     };
                     driver.set_aside(&aside, fence).await?;
-                    // What is in a pool is still there.
-                    more.cleared = self.discards && self.order.pool.is_none();
+                    more.cleared = self.is_deleted && !self.discards;
                 }
                 Action::Receive => {
                     more.landing = Some(driver.migration()?.receive(&self.order).await?);
@@ -61,7 +60,7 @@ impl Task {
         within(call).await
     }
 
-    /// Removes what a VM that is on its way out has in a pool.
+    /// Removes a deleted VM's disks from their pool, as protocols 4 and 5 expect.
     async fn discard(&self) -> Result<(), DriverError> {
         let (Some(pool), Some(identity), true) =
             (&self.order.spec.pool, self.order.pool, self.discards)

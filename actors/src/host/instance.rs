@@ -9,7 +9,7 @@ use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use backon::{BackoffBuilder, ExponentialBuilder};
 use domain::{
-    State,
+    Feature, State,
     id::VmId,
     instance::{Action, Instance, Landing, Life, Observed, Phase, Report, Role},
     limit,
@@ -75,7 +75,9 @@ pub(super) struct Task {
     missing: bool,
     /// Whether somebody waits, so that each failure counts.
     pub(super) awaited: bool,
-    /// Whether what the VM has in a pool goes with the instance.
+    /// Whether the VM is being deleted.
+    pub(super) is_deleted: bool,
+    /// Whether its disks in a pool are removed with the instance. Only before protocol 6.
     pub(super) discards: bool,
     /// Whether a reboot is to skip asking the guest.
     pub(super) resets: bool,
@@ -165,7 +167,6 @@ impl Task {
             None => makes && tools.provider.is_none(),
         };
         let (tools, row, awaited) = (tools.clone(), instance.clone(), vm.operation.is_some());
-        let discards = vm.deleting;
         let operation = vm.operation.and_then(|operation| state.operations.get(&operation));
         let trace = operation.map(|operation| {
             let place = operation.place_in_trace();
@@ -180,7 +181,8 @@ impl Task {
             action,
             missing,
             awaited,
-            discards,
+            is_deleted: vm.deleting,
+            discards: vm.deleting && vm.pool.is_some() && !state.has(Feature::UnifiedRemoval),
             resets: vm.reset,
             trace,
             context,

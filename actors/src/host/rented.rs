@@ -110,7 +110,7 @@ impl Task {
                 if error.kind == ErrorKind::Fenced {
                     return Err(error.to_string());
                 }
-                if self.discards {
+                if self.is_deleted {
                     return self.tell_kept(error).await;
                 }
                 (More::default(), of_the_vm(error))

@@ -81,7 +81,7 @@ impl HostState {
     /// When to look again although nothing has happened.
     pub(super) fn next_wake(&self, acts: bool) -> Instant {
         let now = Instant::now();
-        if !self.working.is_empty() || !self.asking.is_empty() {
+        if !self.working.is_empty() || !self.asking.is_empty() || self.volumes.removes() {
             // The end of a child is a message, and must come through.
             return now + PAUSE;
         }
@@ -90,7 +90,7 @@ impl HostState {
             return now + INTERVAL;
         }
         let due = self.due.first().map(|(at, _)| *at);
-        due.map_or(self.next_sweep, |due| due.min(self.next_sweep))
+        due.into_iter().chain(self.volumes.retry_at()).fold(self.next_sweep, Instant::min)
     }
 
     /// Takes note of what the driver says has changed: everything is looked over, and what one

@@ -5,11 +5,11 @@ use std::{collections::BTreeMap, time::Duration};
 
 use domain::{
     Feature, State,
+    disk::Layer,
     envelope::Command,
     host::HostCommand,
     id::VmId,
     instance::{Failure, Instance, Observed, Phase, Report, Role},
-    vm::Layer,
 };
 use drivers::Observation;
 use raft_store::until_turn;
@@ -28,7 +28,6 @@ impl HostState {
         if !is_zone {
             self.tell_pools(state).await;
             self.tell_space(state).await;
-            self.remove_volumes(state).await;
         }
         machine_record::expect(&*self.tools.host.driver, state, self.tools.host.id);
         self.tell_driver(state).await;

@@ -1,14 +1,18 @@
 //! Has the driver copy disks that are being moved, and remove files that nobody needs any more.
 
-use std::{collections::BTreeMap, time::Duration};
+use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
+use backon::{BackoffBuilder, ExponentialBackoff, ExponentialBuilder};
 use domain::{
-    Feature, State,
+    Feature, Fence, State,
+    disk::{Copied, Files, Whose},
     envelope::Command,
+    host::Capability,
     operation::Progress,
-    volume::{Copied, Files, VolumeCommand, Whose},
+    vm::Vm,
+    volume::VolumeCommand,
 };
-use drivers::DriverError;
+use drivers::{Driver, DriverError};
 use tokio::time::Instant;
 
 use super::{
@@ -25,6 +29,10 @@ type Key = (Whose, u64);
 pub(super) struct VolumeErrands {
     removing: Errands<Files, Result<(), DriverError>>,
     copying: Errands<Key, Result<Option<Progress>, DriverError>>,
+    /// No removal begins before this time, because one has failed.
+    retry_at: Option<Instant>,
+    /// The delays after further failures.
+    retry_delays: Option<ExponentialBackoff>,
     /// When the driver was asked last how far it is with each copy.
     asked: BTreeMap<Key, Instant>,
 }
@@ -34,29 +42,77 @@ impl VolumeErrands {
     pub(super) fn copies(&self) -> bool {
         !self.asked.is_empty()
     }
+
+    /// Whether files are being removed.
+    pub(super) fn removes(&self) -> bool {
+        !self.removing.is_empty()
+    }
+
+    /// The time of the next attempt after a failed removal, if it is still to come.
+    pub(super) fn retry_at(&self) -> Option<Instant> {
+        self.retry_at.filter(|at| *at > Instant::now())
+    }
+
+    fn back_off(&mut self) {
+        const DELAYS: ExponentialBuilder = ExponentialBuilder::new()
+            .with_min_delay(Duration::from_millis(500))
+            .with_max_delay(Duration::from_secs(10))
+            .without_max_times()
+            .with_jitter();
+        let delay = self.retry_delays.get_or_insert_with(|| DELAYS.build()).next();
+        self.retry_at = delay.map(|delay| Instant::now() + delay);
+    }
+}
+
+/// The VM that owns these files, if it is deleted and only its files are left.
+fn deleted_vm<'a>(state: &'a State, files: &Files) -> Option<&'a Arc<Vm>> {
+    let Whose::Vm(vm) = files.of else { return None };
+    state.vms.get(&vm).filter(|row| row.deleting && row.pool.is_none())
+}
+
+/// Removes one copy. With `discards`, it uses the only call that a driver without volumes has, which removes all copies
+/// of a VM in a pool.
+async fn remove(
+    driver: Arc<dyn Driver>,
+    files: Files,
+    discards: bool,
+    fence: Fence,
+) -> Result<(), DriverError> {
+    match (files.of, &files.pool) {
+        (Whose::Vm(vm), Some((pool, id))) if discards => driver.discard(vm, fence, pool, *id).await,
+        _ => driver.reconfiguring()?.remove_volume(&files).await,
+    }
 }
 
 impl HostState {
-    /// Removes what this host is to remove, and tells what is gone. What fails is tried again at the next look.
-    pub(super) async fn remove_volumes(&mut self, state: &State) {
+    /// Removes the files that this host is to remove, and reports the results.
+    pub(super) async fn remove_files(&mut self, state: &State) {
         let host = &self.tools.host;
-        for files in state.files_to_remove(host.id) {
-            let (driver, wanted) = (host.driver.clone(), files.clone());
-            self.volumes.removing.begin(files, async move {
-                let driver = driver.reconfiguring()?;
-                within(driver.remove_volume(&wanted)).await
-            });
+        let Some(row) = state.hosts.get(&host.id) else { return };
+        let is_due = self.volumes.retry_at().is_none();
+        for files in is_due.then(|| state.files_to_remove(host.id)).into_iter().flatten() {
+            let discards = !row.can(Capability::Disks) && deleted_vm(state, &files).is_some();
+            let removal = remove(host.driver.clone(), files.clone(), discards, state.revision());
+            self.volumes.removing.begin(files, within(removal));
         }
         let mut gone = Vec::new();
         for (files, removed) in self.volumes.removing.ended().await {
-            match removed {
-                Ok(()) => gone.push(files),
-                Err(error) => {
-                    tracing::warn!(?files, host = %host.name, %error, "cannot remove the files of a disk; retrying");
-                }
+            let Err(error) = removed else {
+                gone.push(files);
+                continue;
+            };
+            tracing::warn!(?files, host = %host.name, %error, "cannot remove the files of a disk; retrying");
+            self.volumes.back_off();
+            let waiting = deleted_vm(state, &files).filter(|vm| vm.operation.is_some());
+            if let Some(vm) = waiting.filter(|_| state.has(Feature::UnifiedRemoval)) {
+                let message = error.message;
+                self.tell_of_volumes(VolumeCommand::RemovalFailed { vm: vm.id, message }).await;
             }
         }
-        let Some(row) = state.hosts.get(&host.id).filter(|_| !gone.is_empty()) else { return };
+        if gone.is_empty() {
+            return;
+        }
+        self.volumes.retry_delays = None;
         let command = match state.has(Feature::FencedRemovals) {
             true => VolumeCommand::FilesRemoved { host: row.id, fence: row.fence, files: gone },
             false => VolumeCommand::Removed(gone.iter().map(|it| (it.of, it.copy)).collect()),

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use crate::{
     Draft, alert, canary, cluster, credential,
     data_key::Resealed,
+    disk::{self, Copied, Rollback, Whose},
     host,
     id::{HostId, ImageId, NodeId, OperationId, ProviderId, TokenId, VmId},
     image,
@@ -17,9 +18,7 @@ use crate::{
     project,
     provider::{self, NewZone},
     rental::Rental,
-    token,
-    vm::{self, Rollback},
-    volume::{self, Copied},
+    token, vm, volume,
 };
 
 /// Something that follows from what a rule has decided, with all that is needed to do it.
@@ -27,6 +26,8 @@ use crate::{
 pub(crate) enum Consequence {
     /// Lease time has passed.
     TimePassed,
+    /// Protocol 6 has come into force.
+    UpgradeDisks,
     /// A node joined with this token.
     TokenUsed(TokenId, NodeId),
     /// A node was removed: nobody drives its hosts, and its copies of images are gone.
@@ -99,10 +100,10 @@ pub(crate) enum Consequence {
     VolumesGone(HostId),
     /// How far a host has copied the volume that this operation moves.
     VolumeCopied(OperationId, Copied),
-    /// How far a host is with a copy of the disks that a VM was made with.
-    DisksCopied(VmId, u64, Copied),
-    /// A copy of a VM's disks is gone that was to be removed.
-    CopyRemoved(VmId, u64, Option<volume::Place>),
+    /// A host has reported its progress with this copy of disks.
+    DisksCopied(Whose, u64, Copied),
+    /// A host has removed this copy of disks. Reports of protocol 5 do not name the place.
+    CopyRemoved(Whose, u64, Option<disk::Place>),
     /// A host was removed, which this operation drained.
     HostGone(HostId, Option<OperationId>),
 
@@ -135,6 +136,7 @@ impl Consequence {
     pub(crate) fn carry_out(self, draft: &mut Draft) {
         match self {
             Consequence::TimePassed => cluster::pass_time(draft),
+            Consequence::UpgradeDisks => disk::protocol5::upgrade(draft),
             Consequence::TokenUsed(id, by) => token::used(draft, id, by),
             Consequence::NodeGone(id) => {
                 host::node_gone(draft, id);
@@ -173,16 +175,16 @@ impl Consequence {
             }
             Consequence::Adopt(place, rental) => instance::adopt(draft, place, rental),
             Consequence::Adopted(vm, observed) => vm::adopted(draft, vm, observed),
-            Consequence::Placed(vm) => vm::placed(draft, vm),
+            Consequence::Placed(vm) => disk::placed(draft, vm),
             Consequence::Reserved(vm) => migration::prepare(draft, vm),
             Consequence::Evacuate(vm, operation) => vm::evacuate(draft, vm, operation),
             Consequence::Relocate(vm, operation) => vm::relocate(draft, vm, operation),
             Consequence::MakeAnew(vm, operation, why) => vm::make_anew(draft, vm, operation, &why),
             Consequence::Seen(seen) => instance::seen(draft, seen),
-            Consequence::GuestAbsent(vm) => vm::release_volumes(draft, vm),
+            Consequence::GuestAbsent(vm) => disk::release_volumes(draft, vm),
             Consequence::Overbooked(id) => host::mark_overbooked(draft, id),
-            Consequence::DisksMade(vm) => vm::note_made(draft, vm),
-            Consequence::DisksRemoved(vm) => vm::note_cleared(draft, vm),
+            Consequence::DisksMade(vm) => disk::note_made(draft, vm),
+            Consequence::DisksRemoved(vm) => disk::protocol5::cleared(draft, vm),
             Consequence::Failed(vm, why) => operation::failed(draft, vm, &why),
             Consequence::Copied(vm, progress, agent) => {
                 migration::copied(draft, vm, progress, agent)
@@ -195,13 +197,11 @@ impl Consequence {
             }
             Consequence::Each(whole, action, vms) => vm::each(draft, *whole, action, vms),
             Consequence::GoDown(host) => vm::go_down_with(draft, host),
-            Consequence::VolumesGone(host) => volume::host_gone(draft, host),
+            Consequence::VolumesGone(host) => disk::host_gone(draft, host),
             Consequence::VolumeCopied(id, copied) => operation::copied(draft, id, copied),
-            Consequence::DisksCopied(vm, copy, copied) => {
-                vm::disks_copied(draft, vm, copy, copied);
-            }
-            Consequence::CopyRemoved(vm, copy, place) => {
-                vm::copy_removed(draft, vm, |home| home.is(copy, place));
+            Consequence::DisksCopied(of, copy, copied) => disk::copied(draft, of, copy, copied),
+            Consequence::CopyRemoved(of, copy, place) => {
+                disk::copy_removed(draft, of, |home| home.is(copy, place));
             }
             Consequence::HostGone(id, drain) => operation::host_gone(draft, id, drain),
             Consequence::Begin(operation) => operation::accept(draft, *operation),
@@ -213,7 +213,7 @@ impl Consequence {
                 operation::notified(draft, operation, answer)
             }
             Consequence::TryInstanceAgain(vm) => instance::try_again(draft, vm),
-            Consequence::Reconfigure(vm, rollback) => vm::reconfigure(draft, vm, rollback),
+            Consequence::Reconfigure(vm, rollback) => disk::reconfigure(draft, vm, rollback),
             Consequence::SpecChanged(vm) => instance::book(draft, vm),
             Consequence::NoTarget(vm, why) => migration::no_target(draft, vm, &why),
         }

@@ -8,6 +8,7 @@ use super::{
 };
 use crate::{
     Draft, Feature, canary,
+    disk::Place,
     follow::Consequence,
     id::HostId,
     label::LabelKey,
@@ -16,7 +17,6 @@ use crate::{
     rejected::{Reason, Rejected, Violation},
     setting::Key,
     table::Resource,
-    volume::Place,
 };
 
 /// Decides about hosts.

@@ -4,21 +4,18 @@
 //! [`Evidence`], and each kind covers what it covers: a guard ends the guests that may be started
 //! elsewhere, and no others; a machine without power runs none.
 
-use std::sync::Arc;
-
 use serde::{Deserialize, Serialize};
 
 use super::Host;
 use crate::{
     Draft, Fence,
     follow::{Recheck, follow},
-    id::{BootId, HostId, VmId},
+    id::{BootId, HostId},
     instance::Instance,
     migration,
     principal::Principal,
     rejected::{Reason, Rejected},
     setting::Key,
-    vm,
 };
 
 /// What ends a host's guests when the host cannot renew its lease.
@@ -177,22 +174,4 @@ pub(crate) fn guests_ended(draft: &mut Draft, id: HostId) {
     migration::host_ended(draft, id, evidence);
     let vms: Vec<_> = draft.state().instances_on(id).map(|instance| instance.vm).collect();
     vms.into_iter().for_each(|vm| draft.recheck(Recheck::Vm(vm)));
-}
-
-/// Forgets the instances of a VM that is on its way out which are on machines without power: nobody is left
-/// to release them.
-pub(crate) fn forget_instances(draft: &mut Draft, id: VmId) {
-    let state = draft.state();
-    if !state.vms.get(&id).is_some_and(|vm| vm.deleting) {
-        return;
-    }
-    let is_off = |instance: &&Arc<Instance>| {
-        let host = state.hosts.get(&instance.host);
-        host.is_some_and(|host| host.ended() > Some(Evidence::Guard))
-    };
-    let instances = [state.instance_of(id), state.spare_of(id)];
-    let gone: Vec<_> =
-        instances.into_iter().flatten().filter(is_off).map(|instance| instance.id).collect();
-    gone.into_iter().for_each(|instance| draft.delete::<Instance>(instance));
-    vm::forget_if_gone(draft, id);
 }

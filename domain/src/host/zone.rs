@@ -11,7 +11,7 @@ use super::{Capability, Host, Kind, Schedule, Status};
 use crate::{
     Draft, Feature, Revision, State,
     id::{HostId, ProviderId, VmId},
-    instance::Instance,
+    instance::{self, Proof},
     label::{LabelKey, Labels},
     limit,
     name::Name,
@@ -152,7 +152,8 @@ pub(crate) fn add_zones(
 pub(crate) fn remove_zones(draft: &mut Draft, zones: Vec<HostId>) {
     for zone in zones {
         let left: Vec<_> = draft.state().instances_on(zone).map(|instance| instance.id).collect();
-        left.into_iter().for_each(|instance| draft.delete::<Instance>(instance));
+        left.into_iter()
+            .for_each(|instance| instance::remove(draft, instance, Proof::ProviderDeleted));
         draft.revoke_lease(zone);
         draft.delete::<Host>(zone);
     }

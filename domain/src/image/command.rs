@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{File, Image, decide, is_zero};
+use super::{File, Image, decide};
 use crate::{
     Draft, Feature, State,
     id::{ImageId, NodeId},
@@ -29,7 +29,7 @@ pub enum ImageCommand {
         /// Its files.
         files: Vec<File>,
         /// See [`Image::disk_mib`].
-        #[serde(default, skip_serializing_if = "is_zero")]
+        #[serde(default, skip_serializing_if = "crate::state::is_zero")]
         disk_mib: u32,
         /// Where it came from.
         origin: String,

@@ -1,7 +1,7 @@
 //! What hosts report of the two instances of a migration. [`migration`](crate::migration) has what follows for the
 //! migration.
 
-use super::{Ended, Instance, Observed, Phase, Report, Role};
+use super::{Ended, Instance, Observed, Phase, Proof, Report, Role};
 use crate::{
     Draft,
     follow::Consequence,
@@ -107,7 +107,7 @@ fn note_target(draft: &mut Draft, old: &Instance, report: &Report) {
 
 fn note_retiring(draft: &mut Draft, old: &Instance, report: &Report) {
     if report.observed == Observed::Absent {
-        draft.delete::<Instance>(old.id);
+        super::remove(draft, old.id, Proof::Absent);
     } else if failure(report) != old.failure {
         draft.put(Instance { failure: failure(report), ..Instance::clone(old) });
     }
@@ -130,7 +130,7 @@ pub(crate) fn incoming(draft: &Draft, vm: VmId) -> Option<Instance> {
 pub(crate) fn retire(draft: &mut Draft, target: Instance) {
     let ended = draft.state().hosts.get(&target.host).and_then(|host| host.ended());
     if ended.is_some_and(|evidence| evidence > Evidence::Guard) {
-        return draft.delete::<Instance>(target.id);
+        return super::remove(draft, target.id, Proof::HostLost);
     }
     draft.put(Instance {
         role: Role::Retiring,

@@ -4,19 +4,17 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use super::{Instance, Phase, Role, next_rental};
+use super::{Instance, Phase, Proof, Role, next_rental};
 use crate::{
     Draft, Feature, State,
+    disk::{Layer, missing_disks, missing_pool},
     follow::Consequence,
     host::{Capability, Host, Reserve, Share, missing_migration},
     id::{HostId, InstanceId, VmId},
     operation::{Class, Status},
     rental::Rental,
     setting::Key,
-    vm::{
-        Affinity, Layer, Vm, is_failing_over, missing_cpu, missing_disks, missing_label,
-        missing_pool,
-    },
+    vm::{Affinity, Vm, is_failing_over, missing_cpu, missing_label},
 };
 
 /// A proposal: this VM's instance on that host.
@@ -151,7 +149,7 @@ pub(crate) fn try_again(draft: &mut Draft, vm: VmId) {
     if is_zone && instance.rental.is_none() {
         // The VM is placed anew: what it may cost, and what its image is called there, may have changed.
         let id = instance.id;
-        return draft.delete::<Instance>(id);
+        return super::remove(draft, id, Proof::NeverCreated);
     }
     let instance = Instance { phase: Phase::Reserved, failure: None, ..Instance::clone(instance) };
     draft.put(instance);

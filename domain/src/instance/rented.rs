@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::{Ended, Failure, Instance, Observed, Phase, Report, Seen};
+use super::{Ended, Failure, Instance, Observed, Phase, Proof, Report, Seen};
 use crate::{
     Draft, Feature, State,
     follow::Consequence,
@@ -23,7 +23,7 @@ pub(super) fn note(draft: &mut Draft, old: &Instance, vm: &Vm, report: &Report) 
     if let Some(failure) = report.failure.as_ref().filter(|failure| failure.refused) {
         // The VM is placed anew: with another machine type, in another zone, or later.
         draft.then(out_of(&failure.message));
-        draft.delete::<Instance>(old.id);
+        super::remove(draft, old.id, Proof::Absent);
         return true;
     }
     let was_there = match old.phase {
@@ -38,7 +38,7 @@ pub(super) fn note(draft: &mut Draft, old: &Instance, vm: &Vm, report: &Report) 
     // with its guest too, which may have done its work.
     let is_made_anew = rental.spot.is_none() || taken_back.is_some();
     if vm.spec.failover == Failover::Rebuild && is_made_anew {
-        draft.delete::<Instance>(old.id);
+        super::remove(draft, old.id, Proof::Absent);
         if let Some((operation, why)) = taken_back {
             // It has no more of them for now.
             draft.then(out_of(&why));

@@ -4,16 +4,16 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use super::{Instance, Landing, Phase, Seen, pair, rented};
+use super::{Instance, Landing, Phase, Proof, Seen, pair, rented};
 use crate::{
     Draft, Feature, Fence, State,
+    disk::{self, Layer},
     follow::Consequence,
     host::Shortage,
     id::{InstanceId, NodeId, OperationId},
     limit,
     operation::Progress,
     rental::{MachineRecord, Rental},
-    vm::{self, Layer},
 };
 
 /// How a guest ended.
@@ -95,10 +95,10 @@ pub struct Report {
     #[serde(default)]
     pub starts: u32,
     /// Changes of its disks and cards that are done.
-    #[serde(default, skip_serializing_if = "vm::is_none")]
+    #[serde(default, skip_serializing_if = "crate::state::is_zero")]
     pub changes: u32,
     /// The newest layer of its disks that began with the guest's file systems frozen.
-    #[serde(default, skip_serializing_if = "vm::is_first")]
+    #[serde(default, skip_serializing_if = "crate::state::is_zero")]
     pub frozen: Layer,
     /// Where a guest can be sent, when the instance was made to receive one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -116,7 +116,7 @@ pub struct Report {
     /// Whether the guest was seen to work, after that was looked for.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub life: Option<Life>,
-    /// Whether the instance was released, with what its VM had in a pool if that is on its way out.
+    /// Whether the instance was released. Before protocol 6, a deleted VM's disks in a pool were removed with it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub cleared: bool,
     /// What went wrong with the last action, if it did.
@@ -201,21 +201,22 @@ pub(super) fn note(draft: &mut Draft, node: NodeId, report: Report) {
             return;
         }
         match (vm.pool, failed) {
+            // Only a release rules out that a delayed call creates files in the pool again.
+            (Some(_), None) if !report.cleared => return,
+            (Some(_), _) if draft.state().has(Feature::UnifiedRemoval) => {}
             (Some(_), _) if report.cleared => draft.then(Consequence::DisksRemoved(vm.id)),
             // Its host has released the instance and cannot remove the disks: another one may.
             (Some(_), Some(failure)) => {
                 draft.then(Consequence::Failed(vm.id, failure.message.clone()));
-                draft.delete::<Instance>(old.id);
+                super::remove(draft, old.id, Proof::Absent);
                 if draft.state().spare_of(vm.id).is_none() {
-                    vm::clear_pool(draft, vm.id, Some(old.host));
+                    disk::protocol5::clear(draft, vm.id, Some(old.host));
                 }
                 return;
             }
-            (Some(_), None) => return,
-            (None, _) => {}
+            (Some(_), None) | (None, _) => {}
         }
-        draft.delete::<Instance>(old.id);
-        return;
+        return super::remove(draft, old.id, Proof::Absent);
     }
 
     if old.is_as_adopted() && old.phase == Phase::Reserved {

@@ -5,7 +5,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{Ended, Instance, Observed, Phase};
+use super::{Ended, Instance, Observed, Phase, Proof};
 use crate::{
     Draft, Feature, Fence, State,
     follow::Consequence,
@@ -115,7 +115,7 @@ pub(super) fn claim(draft: &mut Draft, node: NodeId, found: Found) {
     if !fits {
         draft.then(Consequence::Overbooked(found.host));
     }
-    draft.delete::<Instance>(old.id);
+    super::remove(draft, old.id, Proof::FoundElsewhere);
     draft.put(Instance {
         id: found.instance,
         host: found.host,

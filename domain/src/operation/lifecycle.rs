@@ -7,7 +7,7 @@ use newtype_uuid::GenericUuid;
 
 use super::{Kind, Operation, Status, kind, parent, step};
 use crate::{
-    Draft, Feature, State, alert,
+    Draft, Feature, State, alert, disk,
     follow::Consequence,
     id::{OperationId, VmId},
     instance::{Ended, Phase as InstancePhase},
@@ -15,7 +15,6 @@ use crate::{
     rejected::{Reason, Rejected},
     setting::Key,
     vm::{self, Vm},
-    volume,
 };
 
 /// Ends the VM's operation if its goal, or the end of its undoing, is reached.
@@ -79,7 +78,7 @@ fn settle_move(draft: &mut Draft, operation: &Operation, vm: VmId) {
     let Some(instance) = state.instance_of(vm) else { return };
     if operation.changes > 0 && instance.changes >= operation.changes {
         end(draft, operation.id, Status::Done, String::new());
-    } else if instance.phase == InstancePhase::Failed && !volume::is_past_recall(state, operation) {
+    } else if instance.phase == InstancePhase::Failed && !disk::is_irreversible(state, operation) {
         let message = instance.failure.clone().unwrap_or_default();
         end(draft, operation.id, Status::RolledBack, message);
     }
@@ -264,7 +263,7 @@ pub(super) fn cancel(draft: &mut Draft, id: OperationId) -> Result<(), Rejected>
         return Ok(());
     }
     if operation.kind == Kind::Move {
-        if volume::is_past_recall(state, &operation) {
+        if disk::is_irreversible(state, &operation) {
             return refuse("can no longer be cancelled: the disks are about to be where they go");
         }
         end(draft, id, Status::RolledBack, "cancelled".to_owned());
@@ -324,7 +323,7 @@ pub(crate) fn free(draft: &mut Draft, ended: &Operation) {
         alert::ended(draft, ended.id, ended.status);
     }
     if ended.kind == Kind::Move {
-        volume::moved(draft, ended);
+        disk::move_ended(draft, ended);
     }
 }
 

@@ -8,12 +8,11 @@ use super::{
     queue, step, stuck,
 };
 use crate::{
-    Draft, Feature, Revision,
+    Draft, Feature, Revision, disk,
     id::{OperationId, VmId},
     limit, migration, project,
     rejected::Rejected,
     vm::Vm,
-    volume,
 };
 
 /// The new operation `id` on a VM, which is as it was before; see [`open_of`].
@@ -163,7 +162,7 @@ fn overtake(draft: &mut Draft, vm: VmId, by: OperationId) {
         let moved = state
             .operations
             .get(&operation)
-            .is_some_and(|row| has_moved(state, row) || volume::is_past_recall(state, row));
+            .is_some_and(|row| has_moved(state, row) || disk::is_irreversible(state, row));
         migration::abandon(draft, vm);
         let status = if moved { Status::Done } else { Status::RolledBack };
         end(draft, operation, status, format!("overtaken by operation {by}"));

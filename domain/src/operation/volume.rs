@@ -3,12 +3,13 @@
 use super::{Kind, Operation, Status, StepName, Subject, lifecycle, open};
 use crate::{
     Draft,
+    disk::{self, Copied},
     id::OperationId,
     limit,
     rejected::Rejected,
     setting::Key,
     vm::Vm,
-    volume::{self, Copied, Volume},
+    volume::Volume,
 };
 
 /// The new operation `id` that moves a volume.
@@ -62,7 +63,7 @@ pub(crate) fn copied(draft: &mut Draft, id: OperationId, copied: Copied) {
             let failed = Operation { failures, message: message.clone(), ..Operation::clone(&old) };
             draft.put(failed);
             let retries = draft.state().setting(Key::OperationRetries);
-            if u64::from(failures) > retries && !volume::is_past_recall(draft.state(), &old) {
+            if u64::from(failures) > retries && !disk::is_irreversible(draft.state(), &old) {
                 lifecycle::end(draft, id, Status::RolledBack, message);
             }
         }

@@ -1,23 +1,21 @@
 //! The rules of snapshots.
 
-use std::sync::Arc;
-
-use newtype_uuid::GenericUuid;
+use std::{collections::BTreeSet, sync::Arc};
 
 use super::{Snapshot, SnapshotCommand};
 use crate::{
     Draft, Feature, Revision, State,
+    disk::{Layer, OwnsDisks, Rollback},
     follow::Consequence,
     host::Capability,
-    id::{OperationId, VmId},
+    id::{OperationId, VmId, VolumeId},
     limit,
     name::Name,
-    operation::{self, Kind, Operation, Status},
+    operation::{self, Kind},
     project,
     rejected::{Reason, Rejected},
     table::Resource,
-    vm::{self, Failover, Layer, Rollback, Vm},
-    volume::Volume,
+    vm::{self, Failover, Vm},
 };
 
 /// Decides about snapshots.
@@ -76,7 +74,7 @@ fn delete(draft: &mut Draft, id: VmId, name: &Name) -> Result<(), Rejected> {
         let message = format!("VM {} is still being cloned from it; try again later", clone.name);
         return Err(Rejected::new(Reason::VmBusy, message));
     }
-    draft.delete::<Snapshot>((id, name.clone()));
+    remove(draft, &snapshot);
     draft.then(Consequence::Reconfigure(id, None));
     Ok(())
 }
@@ -112,11 +110,9 @@ impl Snapshot {
     /// One that is to be taken with the next change of the VM's disks.
     fn of(draft: &Draft, vm: &Vm, name: Name, layer: Layer) -> Snapshot {
         let state = draft.state();
-        let stays = |row: &&Arc<Volume>| row.attached.is_some_and(|it| it.leaves.is_none());
-        let volumes =
-            state.volumes_of(vm.id).filter(stays).filter(|_| state.has(Feature::SnapshotVolumes));
+        let volumes = state.has(Feature::SnapshotVolumes).then(|| state.volumes_staying(vm.id));
         Snapshot {
-            volumes: volumes.map(|row| (row.id, row.name.clone())).collect(),
+            volumes: volumes.unwrap_or_default(),
             vm: vm.id,
             project: vm.project.clone(),
             name,
@@ -143,13 +139,7 @@ fn reworkable(draft: &Draft, id: VmId) -> Result<Vm, Rejected> {
         return Err(Rejected::new(Reason::VmState, message));
     };
     host.expect(Capability::Disks)?;
-    if vm.rollback.is_some() {
-        let message = format!(
-            "VM {} is not back at its snapshot yet; retry that operation, or wait for it",
-            vm.name
-        );
-        return Err(Rejected::new(Reason::VmBusy, message));
-    }
+    vm::expect_no_rollback(&vm)?;
     Ok(vm)
 }
 
@@ -157,14 +147,19 @@ fn room(draft: &Draft, vm: &Vm) -> Result<(), Rejected> {
     let state = draft.state();
     let project = state.has(Feature::ProjectShares).then_some(&vm.project);
     project::room_for::<Snapshot>(draft, project, "snapshots", limit::SNAPSHOTS_MAX)?;
-    if state.snapshots_of(vm.id).count() < limit::SNAPSHOTS_OF_VM_MAX {
+    let max = limit::SNAPSHOTS_OF_VM_MAX;
+    let message = if state.snapshots_of(vm.id).count() >= max {
+        format!("VM {} has {max} snapshots, which is the limit; delete some first", vm.name)
+    } else if let Some(volume) =
+        state.volumes_of(vm.id).find(|it| state.layers_kept_of(it.id).count() >= max)
+    {
+        format!(
+            "volume {} is in {max} snapshots, which is the limit; delete some first, also of VMs that had it before",
+            volume.name
+        )
+    } else {
         return Ok(());
-    }
-    let message = format!(
-        "VM {} has {} snapshots, which is the limit; delete some first",
-        vm.name,
-        limit::SNAPSHOTS_OF_VM_MAX
-    );
+    };
     Err(Rejected::new(Reason::LimitReached, message))
 }
 
@@ -180,46 +175,21 @@ fn free_name(state: &State, vm: VmId) -> Name {
     free.next().unwrap_or_else(Name::first)
 }
 
-/// Notes which snapshots were taken: `done` changes of the VM's disks are, and `frozen` is the newest layer that began
-/// with frozen file systems. What a way back has replaced stays for its time from now on, however late that was.
-pub(crate) fn settle(draft: &mut Draft, vm: VmId, done: u32, frozen: Layer) {
-    let is_new = |row: &&Arc<Snapshot>| !row.taken && row.change <= done;
-    let taken: Vec<_> = draft.state().snapshots_of(vm).filter(is_new).cloned().collect();
-    for row in taken {
-        let (frozen, now_ms) = (row.layer == frozen, draft.state().now_ms);
-        let until_ms = if row.until_ms > 0 { now_ms + limit::REPLACED_KEPT_MS } else { 0 };
-        draft.put(Snapshot { taken: true, frozen, until_ms, ..Snapshot::clone(&row) });
-    }
+/// Deletes the snapshots of a VM whose disks are removed.
+pub(crate) fn remove_all(draft: &mut Draft, vm: VmId) {
+    let all: Vec<_> = draft.state().snapshots_of(vm).cloned().collect();
+    all.iter().for_each(|row| remove(draft, row));
 }
 
-/// Gives up a snapshot that was not taken before its operation ended. Its host would go on trying, and do nothing else
-/// with the VM's disks.
-pub(crate) fn give_up(draft: &mut Draft, id: VmId) {
+/// Deletes the row, which frees its layers. Other VMs that have its volumes now merge them: at once if they are idle,
+/// otherwise with their next start or change of disks.
+pub(crate) fn remove(draft: &mut Draft, snapshot: &Snapshot) {
+    draft.delete::<Snapshot>(snapshot.key());
     let state = draft.state();
-    let Some(vm) = state.vms.get(&id).filter(|vm| !vm.deleting) else { return };
-    let operation = vm.operation.and_then(|operation| state.operations.get(&operation));
-    if operation.is_some_and(|operation| operation.kind == Kind::Snapshot) {
-        return;
-    }
-    // What a way back replaces is taken with it.
-    let is_late = |row: &&Arc<Snapshot>| !row.taken && row.until_ms == 0;
-    let Some(row) = state.snapshots_of(id).find(is_late).cloned() else { return };
-    let from = (Some(id), OperationId::from_untyped_uuid(uuid::Uuid::nil()));
-    let stuck = state.indexes.operations_stuck.range(from..).take_while(|(of, _)| *of == Some(id));
-    let mut stuck = stuck.filter_map(|(_, stuck)| state.operations.get(stuck));
-    let stuck = stuck.find(|it| it.kind == Kind::Snapshot && it.changes == row.change).cloned();
-    if let Some(stuck) = stuck {
-        // Nobody can take it up again.
-        draft.put(Operation { status: Status::RolledBack, ..Operation::clone(&stuck) });
-    }
-    draft.delete::<Snapshot>(row.key());
-    vm::reconfigure(draft, id, None);
-}
-
-/// Forgets the snapshots of a VM whose disks are gone.
-pub(crate) fn lost(draft: &mut Draft, vm: VmId) {
-    let keys: Vec<_> = draft.state().snapshots_of(vm).map(|row| (vm, row.name.clone())).collect();
-    keys.into_iter().for_each(|key| draft.delete::<Snapshot>(key));
+    let user = |(id, _): &(VolumeId, Name)| state.volumes.get(id)?.used_by();
+    let mut users: BTreeSet<VmId> = snapshot.volumes.iter().filter_map(user).collect();
+    users.retain(|vm| *vm != snapshot.vm && reworkable(draft, *vm).is_ok());
+    users.into_iter().for_each(|vm| draft.then(Consequence::Reconfigure(vm, None)));
 }
 
 /// Deletes snapshots whose time is over, a bounded number each time. One of a VM that is busy waits.

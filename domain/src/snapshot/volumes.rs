@@ -1,7 +1,13 @@
-//! The volumes that a rollback restores, and those that it leaves as they are.
+//! The volumes of a snapshot, and what a rollback does with them.
 
 use super::Snapshot;
-use crate::{State, name::Name, volume::Attachment};
+use crate::{
+    Feature, State,
+    disk::Layer,
+    id::{VmId, VolumeId},
+    name::Name,
+    volume::Attachment,
+};
 
 /// The effect of a rollback on one volume.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -10,35 +16,50 @@ pub enum Coverage {
     Restored,
     /// The volume was attached after the snapshot.
     AttachedLater,
-    /// The volume is detached. It is restored if it is attached to the VM first.
+    /// The VM does not have the volume now. It is restored if it is attached to the VM first.
     Detached,
-    /// Another VM has had the volume since, which ended the snapshot's part of it.
-    UsedElsewhere,
     /// The volume was deleted.
     Deleted,
 }
 
 impl State {
-    /// The volumes that a snapshot had or that its VM has, sorted by name, with what a rollback would do with each.
+    /// The layers of a volume that snapshots keep, in order.
+    pub(crate) fn layers_kept_of(&self, volume: VolumeId) -> impl Iterator<Item = Layer> {
+        let all = (volume, Layer::FIRST)..=(volume, Layer::from_u64(u64::MAX));
+        self.indexes.kept_layers.range(all).map(|(_, layer)| *layer)
+    }
+
+    fn volumes_where(&self, vm: VmId, is: impl Fn(Attachment) -> bool) -> Vec<(VolumeId, Name)> {
+        let found = self.volumes_of(vm).filter(|row| row.attached.is_some_and(&is));
+        found.map(|row| (row.id, row.name.clone())).collect()
+    }
+
+    /// The volumes of a VM, without those that are being detached.
+    pub(super) fn volumes_staying(&self, vm: VmId) -> Vec<(VolumeId, Name)> {
+        self.volumes_where(vm, |it| it.leaves.is_none())
+    }
+
+    /// The volumes that a VM has had since before this layer. In protocol 5, these are the volumes of its snapshot.
+    pub(crate) fn volumes_attached_before(&self, vm: VmId, layer: Layer) -> Vec<(VolumeId, Name)> {
+        self.volumes_where(vm, |it| it.since < layer)
+    }
+
+    /// The volumes that a snapshot or its VM has, sorted by name, with what a rollback would do with each.
     #[must_use]
     pub fn coverage(&self, snapshot: &Snapshot) -> Vec<(Name, Coverage)> {
-        let has_layer = |it: &Attachment| it.vm == snapshot.vm && it.since < snapshot.layer;
-        let had = |id| snapshot.volumes.iter().any(|(volume, _)| *volume == id);
-        let current = self.volumes_of(snapshot.vm).filter(|row| !had(row.id));
-        let current = current.map(|row| (row.id, row.name.clone()));
-        let coverage = |id| {
-            let Some(row) = self.volumes.get(&id).filter(|row| !row.deleting) else {
-                return Coverage::Deleted;
-            };
-            match row.attached.or(row.previous).filter(has_layer) {
-                Some(attachment) if attachment.leaves.is_none() => Coverage::Restored,
-                Some(_) => Coverage::Detached,
-                None if had(id) => Coverage::UsedElsewhere,
-                None => Coverage::AttachedLater,
-            }
+        let kept = match self.has(Feature::SnapshotVolumes) {
+            true => snapshot.volumes.clone(),
+            false => self.volumes_attached_before(snapshot.vm, snapshot.layer),
         };
-        let all = snapshot.volumes.iter().cloned().chain(current);
-        let mut all: Vec<_> = all.map(|(id, name)| (name, coverage(id))).collect();
+        let current = self.volumes_staying(snapshot.vm);
+        let coverage = |volume: &(VolumeId, Name)| match self.volumes.get(&volume.0) {
+            _ if current.contains(volume) => Coverage::Restored,
+            Some(row) if !row.deleting => Coverage::Detached,
+            Some(_) | None => Coverage::Deleted,
+        };
+        let mut all: Vec<_> = kept.iter().map(|it| (it.1.clone(), coverage(it))).collect();
+        let later = current.iter().filter(|volume| !kept.contains(volume));
+        all.extend(later.map(|(_, name)| (name.clone(), Coverage::AttachedLater)));
         all.sort_by(|one, other| one.0.cmp(&other.0));
         all
     }

@@ -4,6 +4,7 @@ use imbl::{OrdMap, OrdSet};
 
 use crate::{
     Revision,
+    disk::{FileWork, Layer},
     host::Capacity,
     id::{HostId, ImageId, InstanceId, OperationId, ProviderId, VmId, VolumeId},
     lock::LockKey,
@@ -14,8 +15,7 @@ use crate::{
     rental::Spend,
     snapshot::SnapshotKey,
     table::{ByName, Sums},
-    vm::{LabelIndex, Layer, Mac},
-    volume::FileWork,
+    vm::{LabelIndex, Mac},
 };
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -37,6 +37,8 @@ pub(crate) struct Indexes {
     pub(crate) file_work: FileWork,
     /// The number of snapshots in each project.
     pub(crate) snapshot_counts: Sums<Name, u64>,
+    /// The layers of volumes that snapshots keep.
+    pub(crate) kept_layers: OrdSet<(VolumeId, Layer)>,
     pub(crate) snapshots_by_end: OrdSet<(u64, SnapshotKey)>,
     pub(crate) instances_by_vm: OrdMap<VmId, InstanceId>,
     pub(crate) spares_by_vm: OrdMap<VmId, InstanceId>,

@@ -72,9 +72,8 @@ pub struct Meta {
     pub events_floor: Revision,
 }
 
-#[allow(clippy::trivially_copy_pass_by_ref, reason = "serde calls it")]
-pub(crate) fn is_zero(number: &u64) -> bool {
-    *number == 0
+pub(crate) fn is_zero<T: Default + PartialEq>(number: &T) -> bool {
+    *number == T::default()
 }
 
 /// A piece of the state.

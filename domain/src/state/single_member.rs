@@ -5,6 +5,7 @@ use super::State;
 use crate::{
     Draft, Feature,
     credential::Credential,
+    disk,
     follow::follow,
     host::{self, Capability, Fencing},
     image,
@@ -13,7 +14,6 @@ use crate::{
     principal::Principal,
     token::JoinToken,
     vm::Vm,
-    volume,
 };
 
 /// More changes of a VM's disks than its host can have done since a state was written.
@@ -57,7 +57,7 @@ impl State {
         }
         credentials.into_iter().for_each(|row| draft.put(row));
         tokens.into_iter().for_each(|row| draft.put(row));
-        volume::any_copy_may_count(&mut draft);
+        disk::assume_pivoted(&mut draft);
         for id in self.hosts.keys().copied() {
             host::lose(&mut draft, id);
             if let Some(host) = draft.state().hosts.get(&id) {

@@ -5,11 +5,12 @@ mod clone;
 use std::sync::Arc;
 
 use super::{
-    Desired, Restarts, Vm, VmCommand, VmSpec, adopt, awaits_failover, batch, evacuate, mac, pool,
+    Desired, Restarts, Vm, VmCommand, VmSpec, adopt, awaits_failover, batch, delete, evacuate, mac,
     relocate, update::update,
 };
 use crate::{
     Draft, Feature, Revision, State, admission,
+    disk::Copies,
     follow::Consequence,
     host::Capability,
     id::{OperationId, VmId},
@@ -20,8 +21,6 @@ use crate::{
     pool::expect_room_for_vm,
     project,
     rejected::{Reason, Rejected, Violation},
-    snapshot,
-    volume::{self, Copies},
 };
 
 /// Decides about VMs.
@@ -179,6 +178,18 @@ pub(crate) fn idle(vm: &Vm) -> Result<(), Rejected> {
     Err(Rejected::new(Reason::VmBusy, message))
 }
 
+/// Refuses while a rollback is not finished. It can outlast its operation.
+pub(crate) fn expect_no_rollback(vm: &Vm) -> Result<(), Rejected> {
+    if vm.rollback.is_none() {
+        return Ok(());
+    }
+    let message = format!(
+        "VM {} is not back at its snapshot yet; retry that operation, or wait for it",
+        vm.name
+    );
+    Err(Rejected::new(Reason::VmBusy, message))
+}
+
 /// Refuses while its disks are being moved. That may outlast the operation: when `vm stop --force` has ended it, the host may
 /// have gone over to the copy already, and finishes the move.
 pub(crate) fn settled(state: &State, vm: &Vm) -> Result<(), Rejected> {
@@ -252,36 +263,8 @@ fn reboot(
     })
 }
 
-pub(crate) fn delete(
-    draft: &mut Draft,
-    id: VmId,
-    etag: Option<Revision>,
-    operation: OperationId,
-) -> Result<(), Rejected> {
-    let vm = existing(draft, id, etag)?;
-    may_delete(draft.state(), &vm)?;
-    wish(draft, vm, operation, Kind::Delete, |vm| vm.deleting = true)
-}
-
-/// Refuses if the VM is protected or is being cloned. Everything that deletes a VM calls it.
-pub(super) fn may_delete(state: &State, vm: &Vm) -> Result<(), Rejected> {
-    if vm.spec.deletion_protection {
-        let message = format!(
-            "VM {} is protected; update it with `--deletion-protection false` first",
-            vm.name
-        );
-        return Err(Rejected::new(Reason::DeletionProtected, message));
-    }
-    if let Some(clone) = state.clone_of(vm.id, None) {
-        let message =
-            format!("VM {} is still being cloned from VM {}; try again later", clone.name, vm.name);
-        return Err(Rejected::new(Reason::VmBusy, message));
-    }
-    Ok(())
-}
-
 /// Changes what is wanted of a VM, as a new operation.
-fn wish(
+pub(super) fn wish(
     draft: &mut Draft,
     mut vm: Vm,
     operation: OperationId,
@@ -298,28 +281,6 @@ fn wish(
     draft.reply_operation(operation);
     draft.reply_object("vm", id);
     Ok(())
-}
-
-/// Forgets a VM that is on its way out and has no instance left.
-pub(crate) fn forget_if_gone(draft: &mut Draft, id: VmId) {
-    let state = draft.state();
-    let gone = state.instance_of(id).is_none() && state.spare_of(id).is_none();
-    let Some(vm) = draft.state().vms.get(&id).filter(|vm| vm.deleting && gone).cloned() else {
-        return;
-    };
-    if vm.pool.is_some() {
-        // It is forgotten when a host has removed its disks.
-        pool::clear(draft, id, None);
-        return;
-    }
-    if vm.copies.has_errands() {
-        // It is forgotten when hosts have removed its other copies.
-        return relocate::clear(draft, &vm);
-    }
-    draft.delete::<Vm>(id);
-    snapshot::lost(draft, id);
-    volume::vm_gone(draft, id);
-    operation::vm_gone(draft, id, vm.operation);
 }
 
 /// Notes why no host takes the VM, or the guest that is to leave.

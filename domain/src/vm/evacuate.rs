@@ -3,10 +3,10 @@
 use super::{
     Desired, Vm,
     decide::{existing, idle, settled},
-    disks::stays_with_disks,
 };
 use crate::{
     Draft, Feature, State,
+    disk::stays_with_disks,
     follow::Consequence,
     host::{Capability, Schedule, missing_migration},
     id::{HostId, OperationId, VmId},

@@ -8,14 +8,14 @@ use std::sync::Arc;
 use super::{Desired, Failover, Vm};
 use crate::{
     Draft, Feature, State,
+    disk::Copies,
     follow::Recheck,
     host::{Evidence, Fencing, Host},
     id::{OperationId, VmId},
-    instance::{self, Instance, Phase, Role},
+    instance::{self, Instance, Phase, Proof, Role},
     limit,
     name::Name,
     operation::{self, Kind, Operation, Status},
-    volume::Copies,
 };
 
 /// Whether the VM is to be started elsewhere, and could be now.
@@ -73,7 +73,7 @@ pub(crate) fn relocate(draft: &mut Draft, id: VmId, operation: OperationId) {
     let Some(instance) = state.instance_of(id).cloned() else { return };
     let Some(host) = state.hosts.get(&instance.host).cloned() else { return };
     if let Some(spare) = state.spare_of(id).map(|spare| spare.id) {
-        draft.delete::<Instance>(spare);
+        instance::remove(draft, spare, Proof::HostLost);
     }
     // They may be the only ones with what its guest wrote.
     let keeps = vm.spec.pool.is_none() && draft.state().has(Feature::OrphanedDisks);

@@ -2,7 +2,10 @@
 
 use std::sync::Arc;
 
-use super::{Desired, Vm, decide::may_delete};
+use super::{
+    Desired, Vm,
+    deletion::{self, may_delete},
+};
 use crate::{
     Draft, Feature, State, limit,
     operation::{Kind, Operation, Status},
@@ -29,7 +32,7 @@ pub(crate) fn take_back(draft: &mut Draft, operation: &Operation) {
             // A guest that was there before its VM stays as it is.
             let as_it_is = vm.is_taken_over().then_some(vm.desired);
             let Some(before) = operation.before.or(as_it_is) else {
-                vm.deleting = true;
+                deletion::begin(&mut vm);
                 return draft.put(vm);
             };
             vm.desired = if before == Desired::Killed { Desired::Stopped } else { before };

@@ -2,9 +2,10 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{Copied, Files, Whose, decide};
+use super::decide;
 use crate::{
     Draft, Feature, Fence, Revision, State,
+    disk::{Copied, Files, Whose},
     id::{HostId, OperationId, VmId, VolumeId},
     name::Name,
     rejected::Rejected,
@@ -95,6 +96,13 @@ pub enum VolumeCommand {
         /// The files: on that host, or in the pools that they name.
         files: Vec<Files>,
     },
+    /// A host has failed to remove the disks of a deleted VM. Since protocol 6.
+    RemovalFailed {
+        /// The VM. The failure counts against its operation.
+        vm: VmId,
+        /// The driver's message.
+        message: String,
+    },
 }
 
 impl ResourceCommand for VolumeCommand {
@@ -108,6 +116,7 @@ impl ResourceCommand for VolumeCommand {
             | VolumeCommand::Move { .. } => Facts::OPERATOR,
             VolumeCommand::Copied { .. } | VolumeCommand::Removed(_) => Facts::NODE,
             VolumeCommand::FilesRemoved { .. } => Facts::NODE.needs(Feature::FencedRemovals),
+            VolumeCommand::RemovalFailed { .. } => Facts::NODE.needs(Feature::UnifiedRemoval),
         }
     }
 
@@ -124,6 +133,7 @@ impl ResourceCommand for VolumeCommand {
             }
             VolumeCommand::Copied { .. }
             | VolumeCommand::Removed(_)
+            | VolumeCommand::RemovalFailed { .. }
             | VolumeCommand::FilesRemoved { .. } => About::Cluster,
         }
     }

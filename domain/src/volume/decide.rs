@@ -2,12 +2,10 @@
 
 use std::sync::Arc;
 
-use super::{
-    Attachment, Copies, Place, Volume, VolumeCommand, Whose, relocate,
-    removal::{copy_removed, files_removed, remove},
-};
+use super::{Attachment, Volume, VolumeCommand, deletion::delete, relocate};
 use crate::{
     Draft, Feature, Revision, State,
+    disk::{self, Copies, Layer, Place},
     follow::Consequence,
     host::{Capability, Host},
     id::{OperationId, VmId, VolumeId},
@@ -17,7 +15,7 @@ use crate::{
     pool,
     project::{self, Offers},
     rejected::{Reason, Rejected, Violation},
-    vm::{self, Layer, Vm},
+    vm::{self, Vm},
 };
 
 /// Decides about volumes.
@@ -34,7 +32,6 @@ pub(super) fn decide(draft: &mut Draft, command: VolumeCommand) -> Result<(), Re
                 copies: Copies::default(),
                 made: false,
                 attached: None,
-                previous: None,
                 goes_with_vm,
                 deleting: false,
                 project_deleted: false,
@@ -53,18 +50,23 @@ pub(super) fn decide(draft: &mut Draft, command: VolumeCommand) -> Result<(), Re
             relocate::begin(draft, volume, pool, operation)
         }
         VolumeCommand::Copied { of, copy, copied } => {
-            match of {
-                Whose::Volume(volume) => relocate::note(draft, volume, copy, copied),
-                Whose::Vm(vm) => draft.then(Consequence::DisksCopied(vm, copy, copied)),
-            }
+            draft.then(Consequence::DisksCopied(of, copy, copied));
             Ok(())
         }
         VolumeCommand::Removed(copies) => {
-            copies.into_iter().for_each(|(of, copy)| copy_removed(draft, of, copy, None));
+            for (of, copy) in copies {
+                draft.then(Consequence::CopyRemoved(of, copy, None));
+            }
+            Ok(())
+        }
+        VolumeCommand::RemovalFailed { vm, message } => {
+            if draft.state().vms.get(&vm).is_some_and(|vm| vm.deleting) {
+                draft.then(Consequence::Failed(vm, message));
+            }
             Ok(())
         }
         VolumeCommand::FilesRemoved { host, fence, files } => {
-            files_removed(draft, host, fence, files)
+            disk::files_removed(draft, host, fence, files)
         }
     }
 }
@@ -157,22 +159,6 @@ fn update(
     Ok(())
 }
 
-fn delete(draft: &mut Draft, id: VolumeId, etag: Option<Revision>) -> Result<(), Rejected> {
-    let volume = known(draft.state(), id, etag)?;
-    if let Some(attached) = volume.attached {
-        let message = format!(
-            "volume {} is attached to VM {}; detach it first",
-            volume.name,
-            name_of(draft.state(), attached.vm)
-        );
-        return Err(Rejected::new(Reason::VolumeInUse, message));
-    }
-    relocate::give_way(draft, &volume)?;
-    remove(draft, &volume);
-    draft.reply_object("volume", id);
-    Ok(())
-}
-
 fn attach(
     draft: &mut Draft,
     id: VolumeId,
@@ -184,12 +170,7 @@ fn attach(
     let vm = state.vms.get(&vm).filter(|vm| vm.project == old.project).map(|vm| vm.id);
     let vm = vm.ok_or_else(|| Rejected::not_found("VM", "of this id in the volume's project"))?;
     if let Some(attached) = old.attached.filter(|attached| attached.vm != vm) {
-        let message = format!(
-            "volume {} is attached to VM {}; detach it first",
-            old.name,
-            name_of(state, attached.vm)
-        );
-        return Err(Rejected::new(Reason::VolumeInUse, message));
+        return Err(in_use(state, &old, attached.vm));
     }
     let vm = vm::existing(draft, vm, None)?;
     vm::idle(&vm)?;
@@ -198,7 +179,11 @@ fn attach(
         Rejected::new(Reason::VmState, message)
     })?;
     host.expect(Capability::Disks)?;
-    let current = old.attached.filter(|_| state.has(Feature::Reattach));
+    if state.has(Feature::SnapshotVolumes) {
+        // The rollback would restore the volume too, without a snapshot of its present data.
+        vm::expect_no_rollback(&vm)?;
+    }
+    let current = old.attached.filter(|_| state.has(Feature::SnapshotVolumes));
     if current.is_none() && state.volumes_of(vm.id).count() >= limit::VOLUMES_OF_VM_MAX {
         let message = format!(
             "VM {} has {} volumes, which is the limit; detach one first",
@@ -208,12 +193,12 @@ fn attach(
         return Err(Rejected::new(Reason::LimitReached, message));
     }
     let place = Some(place(&old, &vm, &host)?);
-    // The host merges layers that are older than `since`. The layers of this VM's snapshots must stay.
-    let before = current.or(old.previous).filter(|before| before.vm == vm.id);
-    let since = before.map_or(Layer::begun(draft.revision()), |before| before.since);
-    let change = current.map_or(vm.changes + 1, |current| current.change);
+    // A volume that is being detached is missing from the snapshots taken meanwhile.
+    let since = current.filter(|it| it.leaves.is_none()).map(|it| it.since);
+    let since = since.unwrap_or(Layer::begun(draft.revision()));
+    let change = current.map_or(vm.changes + 1, |it| it.change);
     let attached = Some(Attachment { vm: vm.id, since, change, leaves: None });
-    let new = Volume { place, attached, previous: None, ..Volume::clone(&old) };
+    let new = Volume { place, attached, ..Volume::clone(&old) };
     fits(state, &host, &old, &new)?;
     let opened = operation::open(draft, operation, Kind::Attach, &vm)?;
     draft.put(new);
@@ -301,43 +286,20 @@ pub(super) fn existing(
     }
 }
 
-fn known(state: &State, id: VolumeId, etag: Option<Revision>) -> Result<Arc<Volume>, Rejected> {
+pub(super) fn known(
+    state: &State,
+    id: VolumeId,
+    etag: Option<Revision>,
+) -> Result<Arc<Volume>, Rejected> {
     let volume = state.volumes.get(&id).filter(|row| !row.deleting);
     let volume = volume.ok_or_else(|| Rejected::not_found("volume", id))?;
     Rejected::if_changed("volume", &volume.name, volume.revision, etag)?;
     Ok(volume.clone())
 }
 
-fn name_of(state: &State, vm: VmId) -> Name {
-    state.vms.get(&vm).map_or_else(Name::first, |vm| vm.name.clone())
-}
-
-/// Notes which volumes have come to the VM with the first `made` changes of its disks, and which have left it with the
-/// first `left`.
-pub(crate) fn settle(draft: &mut Draft, vm: VmId, made: u32, left: u32) {
-    let volumes: Vec<_> = draft.state().volumes_of(vm).cloned().collect();
-    for row in volumes {
-        let Some(attached) = row.attached else { continue };
-        let has_left = attached.leaves.is_some_and(|change| change <= left);
-        let made = row.made || attached.change <= made;
-        if has_left || made != row.made {
-            let previous = (has_left && draft.state().has(Feature::Reattach)).then_some(attached);
-            let attached = (!has_left).then_some(attached);
-            draft.put(Volume { made, attached, previous, ..Volume::clone(&row) });
-        }
-    }
-}
-
-/// The VM is gone, and nothing of it is left: its volumes go with it or are free.
-pub(crate) fn vm_gone(draft: &mut Draft, vm: VmId) {
-    let volumes: Vec<_> = draft.state().volumes_of(vm).cloned().collect();
-    for row in volumes {
-        // A user who detaches a volume wants to keep it.
-        let is_leaving = row.attached.is_some_and(|attached| attached.leaves.is_some());
-        if row.goes_with_vm && !(is_leaving && draft.state().has(Feature::KeptDetachingVolumes)) {
-            remove(draft, &row);
-        } else {
-            draft.put(Volume { attached: None, ..Volume::clone(&row) });
-        }
-    }
+/// The refusal of a command that needs a detached volume.
+pub(super) fn in_use(state: &State, volume: &Volume, vm: VmId) -> Rejected {
+    let vm = state.vms.get(&vm).map_or_else(Name::first, |vm| vm.name.clone());
+    let message = format!("volume {} is attached to VM {vm}; detach it first", volume.name);
+    Rejected::new(Reason::VolumeInUse, message)
 }

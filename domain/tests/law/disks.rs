@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use novacron_domain::{
+    disk::{Disks, Layer, Place as Lies, Whose},
     envelope::Command,
     host::{Capability, HostCommand},
     id::{OperationId, VmId},
@@ -12,8 +13,8 @@ use novacron_domain::{
     operation::Status,
     rejected::{Reason, Rejected},
     snapshot::SnapshotCommand,
-    vm::{Desired, Disk, Disks, Failover, Layer, SpecPatch, VmCommand, VmSpec},
-    volume::{Place as Lies, VolumeCommand, Whose},
+    vm::{Desired, Disk, Failover, SpecPatch, VmCommand, VmSpec},
+    volume::VolumeCommand,
 };
 use proptest::prelude::*;
 
@@ -47,7 +48,11 @@ pub fn running(vms: &[(u128, u128)]) -> World {
 
 /// The same, with VMs like this.
 pub fn running_as(vms: &[(u128, u128)], spec: &VmSpec) -> World {
-    let mut world = World::new();
+    running_in(World::new(), vms, spec)
+}
+
+/// The same, in this cluster.
+pub fn running_in(mut world: World, vms: &[(u128, u128)], spec: &VmSpec) -> World {
     for (vm, host) in vms {
         create(&mut world, *vm, spec.clone());
         place(&mut world, id(*vm), *host);

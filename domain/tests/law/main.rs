@@ -34,6 +34,7 @@ mod provider_deletion;
 mod quota;
 mod random_cluster;
 mod relocate;
+mod removal;
 mod rental;
 mod restore;
 mod sample;

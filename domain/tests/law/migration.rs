@@ -4,6 +4,7 @@
 
 use novacron_domain::{
     Fence,
+    disk::Layer,
     envelope::Command,
     host::{self, Fencing, HostCommand},
     id::{HostId, VmId},
@@ -13,7 +14,7 @@ use novacron_domain::{
     },
     migration_policy::MigrationPolicyCommand,
     operation::{Class, CopyWish, Kind, OperationCommand, Status, Step, Terms, WhenSilent},
-    vm::{Failover, Layer, VmCommand, VmSpec, why_unknown},
+    vm::{Failover, VmCommand, VmSpec, why_unknown},
 };
 use proptest::prelude::*;
 

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use novacron_domain::{
+    disk::{Copied, Copies, Errand, Whose},
     envelope::Command,
     host::HostCommand,
     id::OperationId,
@@ -11,7 +12,7 @@ use novacron_domain::{
     rejected::{Reason, Rejected},
     state::Anew,
     vm::{Disk, Failover, Firmware, SpecPatch, VmCommand, VmSpec},
-    volume::{Copied, Copies, Errand, VolumeCommand, Whose},
+    volume::VolumeCommand,
 };
 use proptest::prelude::*;
 

@@ -9,6 +9,7 @@ use novacron_domain::{
     cluster::{ClusterCommand, Mark, PROTOCOL_VERSION},
     credential::{CredentialCommand, Emergency, SignIn},
     data_key::{DataKeyCommand, Resealed},
+    disk::{Copied, Files, Whose},
     envelope::Command,
     host::{Capability, Fencing, HostCommand, Room, Schedule, Space},
     id::Digest,
@@ -32,7 +33,7 @@ use novacron_domain::{
     snapshot::SnapshotCommand,
     token::TokenCommand,
     vm::{Action, Adoption, Cpus, Desired, Disk, Mac, Network, Nic, SpecPatch, VmCommand},
-    volume::{Copied, Files, VolumeCommand, Whose},
+    volume::VolumeCommand,
 };
 
 use crate::world::{account, founding, grant, health, id, image, join, name, spec};
@@ -280,7 +281,7 @@ fn images() -> [ImageCommand; 3] {
     ]
 }
 
-fn volume() -> [VolumeCommand; 9] {
+fn volume() -> [VolumeCommand; 10] {
     let (volume, vm, operation) = (id(8), id(2), id(3));
     let (project, pool, etag) = (name("default"), Some(name("ceph")), Some(fence()));
     let (size_mib, goes_with_vm) = (9, true);
@@ -300,6 +301,7 @@ fn volume() -> [VolumeCommand; 9] {
         },
         VolumeCommand::Removed(vec![(Whose::Vm(vm), 7)]),
         VolumeCommand::FilesRemoved { host: id(1), fence: fence(), files: vec![files] },
+        VolumeCommand::RemovalFailed { vm, message: "it is read-only".into() },
     ]
 }
 

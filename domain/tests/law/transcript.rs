@@ -32,7 +32,8 @@ use crate::world::{World, grant, id, name, spec};
 fn transcripts() {
     for file in files() {
         let text = fs::read_to_string(&file).unwrap();
-        let now = play(&text, &mut Stage::speaking(PROTOCOL_VERSION));
+        let protocol = if text.starts_with("# Protocol 5") { 5 } else { PROTOCOL_VERSION };
+        let now = play(&text, &mut Stage::speaking(protocol));
         if std::env::var_os("UPDATE").is_some() {
             fs::write(&file, &now).unwrap();
             continue;

@@ -1,19 +1,20 @@
 //! Data on volumes and disks stays, whatever is asked of them or of their VM.
 
 use novacron_domain::{
+    disk::{Copied, Files, Whose},
     envelope::Command,
     host::HostCommand,
     instance::{Action, Failure, InstanceCommand, Observed, Report},
     operation::{OperationCommand, Status},
     rejected::Reason,
     setting::{Key, SettingCommand},
-    snapshot::Coverage,
+    snapshot::{Coverage, SnapshotCommand},
     vm::{Failover, SpecPatch, VmCommand, VmSpec},
-    volume::{Copied, Files, VolumeCommand, Whose},
+    volume::VolumeCommand,
 };
 
 use crate::{
-    disks::{action, attach, create, detach, place, report, running, snapshot, volume},
+    disks::{action, attach, create, detach, place, report, running, running_in, snapshot, volume},
     world::{World, grant, id, name, spec},
 };
 
@@ -46,17 +47,15 @@ enum Step {
 #[test]
 fn a_snapshot_keeps_its_volumes_or_says_why_not() {
     use Step::{Attach, Delete, Detach, Snapshot, TryToDetach};
-    let cases: [(&[Step], Coverage); 9] = [
+    let cases: [(&[Step], Coverage); 10] = [
         (&[Attach(1), Snapshot], Coverage::Restored),
         (&[Attach(1), Snapshot, Attach(1)], Coverage::Restored),
         (&[Attach(1), Snapshot, TryToDetach, Attach(1)], Coverage::Restored),
+        (&[Attach(1), TryToDetach, Snapshot, Attach(1)], Coverage::AttachedLater),
         (&[Attach(1), Snapshot, Detach(1), Attach(1)], Coverage::Restored),
         (&[Attach(1), Snapshot, Detach(1)], Coverage::Detached),
-        (&[Attach(1), Snapshot, Detach(1), Attach(2)], Coverage::UsedElsewhere),
-        (
-            &[Attach(1), Snapshot, Detach(1), Attach(2), Detach(2), Attach(1)],
-            Coverage::UsedElsewhere,
-        ),
+        (&[Attach(1), Snapshot, Detach(1), Attach(2)], Coverage::Detached),
+        (&[Attach(1), Snapshot, Detach(1), Attach(2), Detach(2), Attach(1)], Coverage::Restored),
         (&[Attach(1), Snapshot, Detach(1), Delete], Coverage::Deleted),
         (&[Snapshot, Attach(1)], Coverage::AttachedLater),
     ];
@@ -82,11 +81,79 @@ fn a_snapshot_keeps_its_volumes_or_says_why_not() {
         }
         let row = &world.state.snapshots[&(id(1), name("s"))];
         assert_eq!(world.state.coverage(row), [(name("data1"), expected)], "{steps:?}");
-        // The host keeps and restores exactly the layers that are newer than `since`.
-        let disks = world.state.disks_of(&world.state.vms[&id(1)]);
-        let is_restored = disks.volumes.iter().any(|plugged| row.layer > plugged.since);
-        assert_eq!(is_restored, expected == Coverage::Restored, "{steps:?}");
+        let is_named = matches!(expected, Coverage::Restored | Coverage::Detached);
+        for vm in [1, 2] {
+            let disks = world.state.disks_of(&world.state.vms[&id(vm)]);
+            for volume in &disks.volumes {
+                let is_own = disks.kept.contains(&row.layer) && row.layer > volume.since;
+                assert_eq!(is_own || volume.earlier == [row.layer], is_named, "{steps:?}");
+            }
+        }
     }
+}
+
+/// Volume 1 is in snapshot `s` of VM 1, and attached to VM 2.
+fn handed_over(mut world: World) -> World {
+    detach(&mut world, 1).unwrap();
+    finish(&mut world, 1);
+    attach(&mut world, 1, 2).unwrap();
+    finish(&mut world, 2);
+    world
+}
+
+fn with_snapshot(mut world: World) -> World {
+    volume(&mut world, 1, None).unwrap();
+    attach(&mut world, 1, 1).unwrap();
+    finish(&mut world, 1);
+    snapshot(&mut world, 1, "s").unwrap();
+    finish(&mut world, 1);
+    world
+}
+
+fn earlier_layers(world: &World) -> usize {
+    world.state.disks_of(&world.state.vms[&id(2)]).volumes[0].earlier.len()
+}
+
+#[test]
+fn another_vm_merges_a_layer_once_its_snapshot_is_deleted() {
+    let with_its_vm = Command::Vm(VmCommand::Delete { vm: id(1), etag: None, operation: id(9) });
+    let alone = Command::Snapshot(SnapshotCommand::Delete { vm: id(1), name: name("s") });
+    for command in [alone, with_its_vm] {
+        let mut world = handed_over(with_snapshot(running(&[(1, 1), (2, 1)])));
+        assert_eq!((earlier_layers(&world), action(&world, 2)), (1, Action::Rest));
+        world.admin(command).unwrap();
+        report(&mut world, id(1), Observed::Absent, 0);
+        assert_eq!((earlier_layers(&world), action(&world, 2)), (0, Action::Reconfigure));
+    }
+}
+
+#[test]
+fn snapshots_of_protocol_5_get_their_volumes_with_protocol_6() {
+    let mut world = with_snapshot(running_in(World::speaking(5), &[(1, 1), (2, 1)], &spec()));
+    volume(&mut world, 2, None).unwrap();
+    attach(&mut world, 2, 1).unwrap();
+    finish(&mut world, 1);
+    let row = |world: &World| world.state.snapshots[&(id(1), name("s"))].clone();
+    let expected = [(name("data1"), Coverage::Restored), (name("data2"), Coverage::AttachedLater)];
+    assert_eq!(world.state.coverage(&row(&world)), expected);
+    assert_eq!(row(&world).volumes, []);
+    world.raise(6);
+    assert_eq!(world.state.coverage(&row(&world)), expected);
+    assert_eq!(earlier_layers(&handed_over(world)), 1);
+}
+
+#[test]
+fn no_volume_is_attached_while_a_rollback_is_unfinished() {
+    let mut world = with_snapshot(running(&[(1, 1)]));
+    let (key, value) = (Key::OperationRetries, 0);
+    world.admin(Command::Setting(SettingCommand::Set { key, value })).unwrap();
+    detach(&mut world, 1).unwrap();
+    finish(&mut world, 1);
+    let back = SnapshotCommand::RollBack { vm: id(1), name: name("s"), operation: id(9) };
+    world.admin(Command::Snapshot(back)).unwrap();
+    fail(&mut world, 1, Observed::Ready, false, "the disk is full");
+    assert_eq!(world.state.operations[&id(9)].status, Status::Stuck);
+    assert_eq!(attach(&mut world, 1, 1).unwrap_err().reason, Reason::VmBusy);
 }
 
 #[test]
@@ -204,7 +271,7 @@ fn an_old_copy_in_a_pool_is_removed_after_its_vm_was_rebuilt() {
     [2, 3].into_iter().for_each(|host| drop(world.node(grant(host)).unwrap()));
     world.admin(Command::Host(HostCommand::ConfirmDead { host: id(1), boot: id(1) })).unwrap();
     world.node(Command::Instance(InstanceCommand::Relocate(vec![(id(1), id(30))]))).unwrap();
-    assert_eq!([1, 2, 3].map(|host| to_remove(&world, host)), [vec![], vec![in_pool], vec![]]);
+    assert_eq!([1, 2, 3].map(|host| to_remove(&world, host)).concat(), [in_pool]);
 }
 
 #[test]

@@ -177,6 +177,13 @@ impl World {
         world
     }
 
+    /// Upgrades the only node, and puts a newer protocol in force.
+    pub fn raise(&mut self, to: u32) {
+        let health = Box::new(Health { protocol_max: to, ..health(1) });
+        self.node(Command::Node(novacron_domain::node::NodeCommand::Report(health))).unwrap();
+        self.node(Command::Cluster(ClusterCommand::Raise { to })).unwrap();
+    }
+
     /// Applies one command and checks every invariant.
     pub fn apply(
         &mut self,

@@ -168,16 +168,6 @@ impl Driver for ZoneDriver {
         Ok(BTreeMap::new())
     }
 
-    async fn discard(
-        &self,
-        vm: VmId,
-        fence: Fence,
-        _: &Name,
-        _: PoolId,
-    ) -> Result<(), DriverError> {
-        self.memory.claim(vm, fence)
-    }
-
     fn changes(&self) -> broadcast::Receiver<VmId> {
         self.changes.subscribe()
     }

@@ -5,9 +5,9 @@
 
 use async_trait::async_trait;
 use domain::{
+    disk::{Errand, Files},
     instance::{Ended, Observed},
     operation::Progress,
-    volume::{Errand, Files},
 };
 use drivers::{DriverError, ErrorKind, Order, Reconfigure};
 use virt::{domain::Domain, sys};

@@ -9,7 +9,7 @@ use std::{
     time::{Duration, Instant, SystemTime},
 };
 
-use domain::{Fence, id::VmId, instance::Ended, vm::Layer};
+use domain::{Fence, disk::Layer, id::VmId, instance::Ended};
 use drivers::{DriverError, ErrorKind};
 use serde::{Deserialize, Serialize};
 

@@ -4,12 +4,12 @@ use std::sync::Arc;
 
 use domain::{
     Revision,
+    disk::{Disks, Errand, Files, Layer, Plugged, Rollback, Whose},
     host::Capability,
     id::VolumeId,
     instance::Observed,
     operation::Progress,
-    vm::{Disk, Disks, Layer, Plugged, Rollback, VmSpec},
-    volume::{Errand, Files, Whose},
+    vm::{Disk, VmSpec},
 };
 use newtype_uuid::GenericUuid;
 
@@ -129,8 +129,16 @@ pub(super) async fn changed(fixture: &dyn Fixture) -> Result<(), String> {
 
     let volume = VolumeId::from_untyped_uuid(uuid::Uuid::now_v7());
     let (since, pool) = (Layer::FIRST, None);
-    let plugged =
-        Plugged { volume, size_mib: 1, pool, copy: 0, may_count: None, made: false, since };
+    let plugged = Plugged {
+        volume,
+        size_mib: 1,
+        pool,
+        copy: 0,
+        may_count: None,
+        made: false,
+        since,
+        earlier: Vec::new(),
+    };
     let [first, second] = [5, 6].map(|entry| Layer::begun(Revision::from_u64(entry)));
     wish.change("attach", |order| order.disks.volumes.push(plugged)).await?;
     wish.change("grow", |order| {

@@ -10,6 +10,7 @@ use std::{
 use async_trait::async_trait;
 use domain::{
     Fence,
+    disk::{Errand, Files},
     host::{Capability, Capacity, Space},
     id::{PoolId, VmId},
     instance::Landing,
@@ -17,7 +18,6 @@ use domain::{
     name::Name,
     operation::Progress,
     vm::Cpus,
-    volume::{Errand, Files},
 };
 use proto::driver::{self as pb, driver_client::DriverClient};
 use tokio::{net::UnixStream, sync::broadcast};

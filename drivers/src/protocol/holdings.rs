@@ -2,10 +2,10 @@
 
 use domain::{
     Fence,
+    disk::{Errand, Files, Whose},
     host::{Room, Space},
     name::Name,
     operation::Progress,
-    volume::{Errand, Files, Whose},
 };
 use proto::driver as pb;
 

@@ -9,13 +9,13 @@ use std::{
 use async_trait::async_trait;
 use domain::{
     Fence,
+    disk::{Errand, Files, Layer},
     host::Space,
     id::{PoolId, VmId},
     instance::{Ended, Observed},
     name::Name,
     operation::Progress,
-    vm::{Cpus, Layer},
-    volume::{Errand, Files},
+    vm::Cpus,
 };
 use newtype_uuid::GenericUuid;
 use tokio::sync::broadcast;

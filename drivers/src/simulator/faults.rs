@@ -31,6 +31,8 @@ pub enum Call {
     Discard,
     /// See [`crate::Reconfigure::reconfigure`].
     Reconfigure,
+    /// See [`crate::Reconfigure::remove_volume`].
+    RemoveVolume,
     /// See [`crate::Migration::receive`].
     Receive,
     /// See [`crate::Migration::send`].

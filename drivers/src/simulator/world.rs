@@ -9,11 +9,11 @@ use std::{
 use ::guard::InjectedBug;
 use domain::{
     Fence,
+    disk::{Files, Layer, Plugged},
     id::VmId,
     instance::Observed,
     name::Name,
-    vm::{Failover, Layer, Plugged},
-    volume::Files,
+    vm::Failover,
 };
 use serde::{Deserialize, Serialize};
 use tokio::sync::broadcast;

@@ -17,11 +17,12 @@ use std::{
 use async_trait::async_trait;
 use domain::{
     Fence, Revision,
+    disk::{Layer, Origin, Rollback},
     id::{Digest, VmId},
     image::{File, Image, Part},
     instance::{Ended, Observed},
     name::Name,
-    vm::{Disk, Layer, Network, Nic, Origin, Rollback, RunPolicy, VmSpec},
+    vm::{Disk, Network, Nic, RunPolicy, VmSpec},
 };
 use drivers::{
     Driver, Order,

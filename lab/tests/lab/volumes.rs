@@ -171,6 +171,43 @@ async fn disks_keep_what_was_flushed_whoever_dies() {
     }
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn a_snapshot_restores_a_volume_that_another_vm_has_written_to() {
+    if !possible("a volume with snapshots of two VMs") {
+        return;
+    }
+    let cluster = start(ClusterOptions { nodes: 1, ..options(Hosts::Real) }).await;
+    guest().import(&cluster, "tiny").unwrap();
+    let client = cluster.client().unwrap();
+    let run = |cluster: &Cluster, commands: &[&str]| {
+        for command in commands {
+            cluster.novacron(0, &command.split(' ').collect::<Vec<_>>()).unwrap();
+        }
+    };
+    let writer = v1::VmSpec { cmdline: "g.tick=0 g.noshell=1 g.write=1".into(), ..spec("tiny") };
+    let guest = Traveller::create_from(&client, "db", writer.clone()).await;
+    let mut other = Traveller::create_from(&client, "other", writer).await;
+    let mut trial = Trial { cluster, client, guest };
+    run(&trial.cluster, &["volume create data --size 64M", "vm attach db data"]);
+    let (disk, before) = trial.counts_on(1).await.pop_first().unwrap();
+    run(&trial.cluster, &["snapshot create db kept"]);
+    let moment = before[before.len() - 1]..=*trial.counts_on(1).await[&disk].last().unwrap();
+    run(&trial.cluster, &["vm detach db data", "vm attach other data"]);
+
+    // The other VM's host merges all layers that no snapshot keeps.
+    std::mem::swap(&mut trial.guest, &mut other);
+    run(&trial.cluster, &["snapshot create other gone", "snapshot delete other gone"]);
+    for _ in 0..10 {
+        trial.counts_on(1).await;
+    }
+    std::mem::swap(&mut trial.guest, &mut other);
+    run(&trial.cluster, &["vm detach other data", "vm attach db data"]);
+    trial.counts_on(1).await;
+    run(&trial.cluster, &["vm rollback db kept"]);
+    let back = returns(&trial.counts_on(1).await).remove(&disk).unwrap_or_default();
+    assert!(matches!(back[..], [to] if moment.contains(&to)), "{back:?} is not in {moment:?}");
+}
+
 /// A backup is older than what was attached since. The restored cluster takes the volume for free, and the guest keeps it.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_volume_attached_after_the_backup_is_attached_again() {

@@ -13,10 +13,10 @@ use v1::vms_client::VmsClient;
 use crate::{
     alerts, disks, drains,
     failover::failover_of,
-    harness::{create, done, spec},
+    harness::{Lab, create, done, spec},
     migration::{cancel, migrate},
     probes,
-    scripted::{Fault, until},
+    scripted::{Fault, Script, until},
     stage::{
         FAULTS, GONE, NODES, PATIENCE, PAUSED, Picture, RUNNING, STOPPED, Stage, all, host_name,
     },
@@ -253,6 +253,23 @@ async fn every_kind_ends_done_or_as_if_it_had_never_begun() {
     let of_vms = |kind: &Kind| !matches!(kind, Kind::Batch | Kind::Move);
     for kind in Kind::ALL.into_iter().filter(of_vms) {
         assert!(kinds.contains(kind.as_str()), "{kind:?} was never struck");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_driver_without_volumes_is_asked_to_discard_a_deleted_vms_disks() {
+    for (lacks_disks, expected) in [(false, "RemoveVolume"), (true, "Discard")] {
+        let script = Script::new();
+        script.lacks_disks.store(lacks_disks, std::sync::atomic::Ordering::Relaxed);
+        let over = script.clone();
+        let lab = Lab::start_over(1, 1, Arc::new(move |host| over.wrap(host))).await;
+        lab.image("tiny").await;
+        let stage = Stage { client: lab.client(), lab, script, tally: Arc::default() };
+        let kinds = Kinds { stage, undone: Mutex::default() };
+        let calls = kinds.calls(&Case { pool: true, ..case(Kind::Delete, RUNNING, GONE) }).await;
+        let removals = calls.iter().filter(|call| ["RemoveVolume", "Discard"].contains(&&***call));
+        assert_eq!(removals.collect::<BTreeSet<_>>(), [&expected.to_owned()].into(), "{calls:?}");
+        kinds.stage.lab.cluster.stop().await;
     }
 }
 

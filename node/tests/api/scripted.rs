@@ -4,19 +4,22 @@
 use std::{
     collections::{BTreeMap, BTreeSet},
     path::{Path, PathBuf},
-    sync::{Arc, Mutex},
+    sync::{
+        Arc, Mutex,
+        atomic::{AtomicBool, Ordering},
+    },
     time::{Duration, Instant},
 };
 
 use actors::LocalHost;
 use domain::{
     Fence,
+    disk::{Errand, Files, Whose},
     host::Space,
     id::{PoolId, VmId},
     instance::{Landing, Observed},
     name::Name,
     operation::Progress,
-    volume::{Errand, Files},
 };
 use drivers::{
     Aside, Console, Departure, Driver, DriverError, ErrorKind, Foreign, Inventory, Migration,
@@ -64,6 +67,8 @@ pub struct Script {
     open: watch::Sender<bool>,
     /// Where the consoles and screens of guests are, if they have any: `VM.console` and `VM.screen`.
     sockets: Option<PathBuf>,
+    /// Whether the drivers list `disks` in `lacks`.
+    pub lacks_disks: AtomicBool,
 }
 
 impl Script {
@@ -74,6 +79,7 @@ impl Script {
     pub fn with_sockets(sockets: Option<&Path>) -> Arc<Script> {
         Arc::new(Script {
             sockets: sockets.map(Path::to_owned),
+            lacks_disks: AtomicBool::new(false),
             plans: Mutex::default(),
             names: Mutex::default(),
             below: Mutex::default(),
@@ -318,7 +324,10 @@ impl Driver for Scripted {
         Ok(self)
     }
     fn reconfiguring(&self) -> Result<&dyn Reconfigure, DriverError> {
-        Ok(self)
+        match self.script.lacks_disks.load(Ordering::Relaxed) {
+            true => Err(DriverError::new(ErrorKind::Permanent, "the driver lacks disks")),
+            false => Ok(self),
+        }
     }
     fn console(&self) -> Result<&dyn Console, DriverError> {
         if self.script.sockets.is_some() { Ok(self) } else { self.below.console() }
@@ -334,7 +343,11 @@ impl Reconfigure for Scripted {
         call!(self, order.vm, Call::Reconfigure, self.below.reconfiguring()?.reconfigure(order))
     }
     async fn remove_volume(&self, files: &Files) -> Result<(), DriverError> {
-        self.below.reconfiguring()?.remove_volume(files).await
+        let below = self.below.reconfiguring()?;
+        match files.of {
+            Whose::Vm(vm) => call!(self, vm, Call::RemoveVolume, below.remove_volume(files)),
+            Whose::Volume(_) => below.remove_volume(files).await,
+        }
     }
     async fn copy_volume(
         &self,

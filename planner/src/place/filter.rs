@@ -1,8 +1,9 @@
 //! Where a VM cannot go.
 
 use domain::{
+    disk::{missing_disks, missing_pool},
     host::{Schedule, Status, missing_migration},
-    vm::{missing_cpu, missing_disks, missing_label, missing_pool},
+    vm::{missing_cpu, missing_label},
 };
 
 use super::{Candidate, Want};

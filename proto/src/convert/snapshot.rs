@@ -44,8 +44,9 @@ const fn skipped(coverage: Coverage) -> Option<(&'static str, &'static str)> {
     Some(match coverage {
         Coverage::Restored => return None,
         Coverage::AttachedLater => ("attached_later", "it was attached after the snapshot"),
-        Coverage::Detached => ("detached", "it is detached; attach it before the rollback"),
-        Coverage::UsedElsewhere => ("used_elsewhere", "another VM has had it since the snapshot"),
+        Coverage::Detached => {
+            ("detached", "the VM does not have it; attach it before the rollback")
+        }
         Coverage::Deleted => ("deleted", "it was deleted"),
     })
 }

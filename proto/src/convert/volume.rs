@@ -1,9 +1,6 @@
 //! Volumes.
 
-use domain::{
-    State,
-    volume::{Place, Volume},
-};
+use domain::{State, disk::Place, volume::Volume};
 
 use super::time;
 use crate::v1;

@@ -1959,7 +1959,7 @@ export interface components {
             /** @description The reason for users, with the remedy if there is one. */
             message?: string;
             name?: string;
-            /** @description attached_later, detached, used_elsewhere or deleted. */
+            /** @description attached_later, detached or deleted. */
             reason?: string;
         };
         /** @description All disks of a VM, its volumes too, as they were at one moment. */

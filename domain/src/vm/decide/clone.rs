@@ -5,11 +5,12 @@ use std::sync::Arc;
 use super::{existing, make, settled};
 use crate::{
     Draft,
+    disk::{Layer, Origin},
     id::{OperationId, VmId},
     name::Name,
     rejected::{Rejected, Violation},
     snapshot::{Snapshot, SnapshotKey},
-    vm::{Failover, Layer, Origin, Vm, VmSpec},
+    vm::{Failover, Vm, VmSpec},
 };
 
 /// A new VM whose disks begin as a snapshot has them.

@@ -3,6 +3,7 @@
 use novacron_domain::{
     Applier,
     cluster::{ClusterCommand, PROTOCOL_VERSION},
+    disk::{Copied, Copies},
     envelope::Command,
     host::{Capacity, Grant, HostCommand, Schedule},
     instance::InstanceCommand,
@@ -13,7 +14,7 @@ use novacron_domain::{
     snapshot::SnapshotCommand,
     state::Anew,
     vm::{Action as Each, Disk, Failover, Network, Nic, SpecPatch, VmCommand, VmSpec},
-    volume::{Copied, Copies, VolumeCommand},
+    volume::VolumeCommand,
 };
 
 use super::{NOTHING, Next, RandomCluster};

@@ -3,11 +3,7 @@
 use std::{collections::BTreeSet, sync::Arc};
 
 use domain::{
-    Fence,
-    host::Capability,
-    instance::Observed,
-    rental::Rental,
-    vm::{Desired, Disks},
+    Fence, disk::Disks, host::Capability, instance::Observed, rental::Rental, vm::Desired,
 };
 use drivers::{Adoptable, Driver, DriverError, ErrorKind, Order, conformance::Renting};
 

@@ -11,7 +11,7 @@ use std::{
     time::Duration,
 };
 
-use domain::{id::VmId, instance::Observed, rental::MachineRecord, vm::Layer};
+use domain::{disk::Layer, id::VmId, instance::Observed, rental::MachineRecord};
 use drivers::{
     DriverError, ErrorKind, ORPHANS_MAX, Observation, Orphan, Overview,
     owner::{NOT_PLACED, orphan_id},

@@ -3,7 +3,7 @@
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
 use cloud::{Cloud, Fault, Machine, Simulated, State, ZoneDriver};
-use domain::{instance::Observed, rental::Rental, vm::Disks};
+use domain::{disk::Disks, instance::Observed, rental::Rental};
 use drivers::{Driver, ErrorKind, Order};
 
 use super::node::{driver, fence, legacy, order, region, release, rent};

@@ -6,9 +6,8 @@
 use std::path::{Path, PathBuf};
 
 use domain::{
+    disk::{Files, Layer, Plugged},
     image::Part,
-    vm::{Layer, Plugged},
-    volume::Files,
 };
 use drivers::{DriverError, ErrorKind, Order};
 
@@ -116,8 +115,8 @@ impl Inner {
         for Wanted { disk, size_mib } in self.wanted(order)? {
             let missing = || layer::missing(&disk.first);
             let mut top = disk.stack()?.top().ok_or_else(missing)?;
-            let kept = disk.kept(&order.disks.kept).map(|layer| (layer, None));
-            let back = back.filter(|back| back.to > disk.since);
+            let kept = order.disks.kept.iter().filter(|it| disk.is_in(**it)).map(|it| (*it, None));
+            let back = back.filter(|back| disk.is_in(back.to));
             let mut begun: Vec<(Layer, Option<Layer>)> =
                 kept.chain(back.map(|back| (back.layer, Some(back.to)))).collect();
             begun.sort_unstable();

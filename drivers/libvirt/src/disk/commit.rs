@@ -12,7 +12,7 @@ use std::{
     time::Duration,
 };
 
-use domain::{id::VmId, vm::Layer};
+use domain::{disk::Layer, id::VmId};
 use drivers::{DriverError, ErrorKind};
 use rustix::process::{Signal, set_parent_process_death_signal};
 
@@ -111,7 +111,7 @@ impl Inner {
         };
         let mut next = Next::Never;
         for disk in stacks.disks.iter().filter(|disk| !self.is_pooled(&disk.first)) {
-            let kept: Vec<Layer> = disk.kept(&stacks.kept).collect();
+            let kept = disk.kept(&stacks.kept);
             let stack = disk.stack()?;
             match stack.tidy(&kept, |layer| is_linked(&disk.file(layer))).first() {
                 None if stack.tidy(&kept, |_| false).is_empty() => continue,

@@ -14,7 +14,11 @@ use std::{
     time::{Duration, Instant},
 };
 
-use domain::{Fence, operation::Progress, vm::Layer, volume::Whose};
+use domain::{
+    Fence,
+    disk::{Layer, Whose},
+    operation::Progress,
+};
 use drivers::{DriverError, ErrorKind};
 use rustix::{
     fs::{SeekFrom, seek},

@@ -9,7 +9,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use domain::vm::Layer;
+use domain::disk::Layer;
 use drivers::{DriverError, ErrorKind};
 use serde::{Deserialize, Serialize};
 
@@ -21,8 +21,11 @@ use crate::{disk::qcow2, libvirt::error::io};
 pub(crate) struct Disk {
     /// The file that it was made with: `root.qcow2`. Its layer 4 is `root.4.qcow2` beside it.
     pub(crate) first: PathBuf,
-    /// Snapshots up to this layer do not have it.
+    /// The VM's snapshots after this layer have the disk.
     pub(crate) since: Layer,
+    /// So do the snapshots with these older layers, perhaps of other VMs.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) earlier: Vec<Layer>,
 }
 
 const SUFFIX: &str = ".qcow2";
@@ -44,13 +47,13 @@ pub(crate) fn of(file: &Path) -> (PathBuf, Layer) {
 impl Disk {
     /// One that a VM was made with.
     pub(crate) fn own(first: PathBuf) -> Disk {
-        Disk { first, since: Layer::FIRST }
+        Disk { first, since: Layer::FIRST, earlier: Vec::new() }
     }
 
     /// The same disk in another directory.
     pub(crate) fn within(&self, directory: &Path) -> Disk {
         let first = directory.join(self.first.file_name().unwrap_or_default());
-        Disk { first, since: self.since }
+        Disk { first, ..self.clone() }
     }
 
     /// The file of a layer.
@@ -66,10 +69,15 @@ impl Disk {
         self.file(layer).file_name().unwrap_or_default().to_string_lossy().into_owned()
     }
 
-    /// The layers with which snapshots begin that have this disk.
-    pub(crate) fn kept<'a>(&self, kept: &'a [Layer]) -> impl Iterator<Item = Layer> + 'a {
-        let since = self.since;
-        kept.iter().copied().filter(move |layer| *layer > since)
+    /// Whether the snapshot with this layer has the disk.
+    pub(crate) fn is_in(&self, snapshot: Layer) -> bool {
+        snapshot > self.since || self.earlier.contains(&snapshot)
+    }
+
+    /// The layers that must not be merged, given those of the VM's snapshots.
+    pub(crate) fn kept(&self, snapshots: &[Layer]) -> Vec<Layer> {
+        let newer = snapshots.iter().filter(|layer| **layer > self.since);
+        self.earlier.iter().chain(newer).copied().collect()
     }
 
     /// The layers that there are.

@@ -13,7 +13,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use domain::{id::VmId, instance::Observed, vm::Layer};
+use domain::{disk::Layer, id::VmId, instance::Observed};
 use drivers::{DriverError, ErrorKind};
 use virt::domain::Domain;
 
@@ -71,7 +71,7 @@ impl Inner {
         let mut next = Next::Never;
         for disk in &stacks.disks {
             let Some((top, target)) = written(&attached, disk) else { continue };
-            let kept: Vec<Layer> = disk.kept(&stacks.kept).collect();
+            let kept = disk.kept(&stacks.kept);
             self.remove_unwritten(record, disk, top, |layer| !kept.contains(&layer))?;
             let stack = disk.stack()?;
             if stack.top() != Some(top) {

@@ -7,7 +7,10 @@ use std::{
     time::{Duration, Instant},
 };
 
-use domain::{operation::Progress, vm::Layer, volume::Errand};
+use domain::{
+    disk::{Errand, Layer},
+    operation::Progress,
+};
 use drivers::{DriverError, ErrorKind};
 use serde::{Deserialize, Serialize};
 use virt::domain::Domain;

@@ -3,9 +3,8 @@
 use std::path::Path;
 
 use domain::{
+    disk::{Files, Origin, Whose},
     id::VmId,
-    vm::Origin,
-    volume::{Files, Whose},
 };
 use drivers::{DriverError, ErrorKind, Order};
 

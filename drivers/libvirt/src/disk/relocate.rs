@@ -18,9 +18,9 @@ use std::{
 };
 
 use domain::{
+    disk::{Errand, Whose},
     instance::{Ended, Observed},
     operation::Progress,
-    volume::{Errand, Whose},
 };
 use drivers::{DriverError, ErrorKind, Order};
 use virt::domain::Domain;

@@ -3,7 +3,7 @@
 //! The files are whole before QEMU is asked, and QEMU takes all of them or none. Of files that it has not taken nothing was
 //! written yet, so the next attempt makes them anew, and a guest that starts with them finds what lies below.
 
-use domain::vm::Layer;
+use domain::disk::Layer;
 use drivers::{DriverError, ErrorKind, Order};
 use serde::Serialize;
 use virt::{domain::Domain, sys};
@@ -81,7 +81,7 @@ impl Inner {
             for wanted in self.wanted(order)? {
                 let disk = wanted.disk;
                 let (top, target) = written(&attached, &disk).ok_or_else(|| without(&disk))?;
-                if *layer > top.max(disk.since) {
+                if *layer > top && disk.is_in(*layer) {
                     next.push(Next { disk, target, top });
                 }
             }

@@ -4,9 +4,8 @@
 use std::path::{Path, PathBuf};
 
 use domain::{
+    disk::{Files, Plugged, Whose},
     id::{VmId, VolumeId},
-    vm::Plugged,
-    volume::{Files, Whose},
 };
 use drivers::{
     DriverError, ErrorKind, Order,
@@ -158,7 +157,8 @@ impl Inner {
 
     pub(crate) fn volume(&self, order: &Order, plugged: &Plugged) -> Result<Disk, DriverError> {
         let directory = self.files_directory(&plugged.files())?;
-        let disk = Disk { first: directory.join(FIRST), since: plugged.since };
+        let (since, earlier) = (plugged.since, plugged.earlier.clone());
+        let disk = Disk { first: directory.join(FIRST), since, earlier };
         self.that_counts(order, disk, plugged.may_count.as_ref())
     }
 

@@ -1,6 +1,6 @@
 //! Whether an instance may leave its host, and with which disks.
 
-use domain::vm::Layer;
+use domain::disk::Layer;
 use drivers::{DriverError, ErrorKind};
 use virt::{domain::Domain, sys};
 

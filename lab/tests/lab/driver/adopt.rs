@@ -2,7 +2,13 @@
 
 use std::{path::Path, process::Command, sync::Arc};
 
-use domain::{Fence, id::VmId, image::Image, instance::Observed, vm::Disks, vm::Layer};
+use domain::{
+    Fence,
+    disk::{Disks, Layer},
+    id::VmId,
+    image::Image,
+    instance::Observed,
+};
 use drivers::{Driver, Order, conformance::Fixture};
 use novacron_lab::DriverHost;
 

@@ -5,10 +5,10 @@ use std::{sync::Arc, time::Duration};
 
 use domain::{
     Fence,
+    disk::{Errand, Files, Whose},
     instance::Observed,
     operation::Progress,
     vm::{Disk, VmSpec},
-    volume::{Errand, Files, Whose},
 };
 use drivers::{Driver, DriverError, Order, conformance::Fixture};
 use novacron_lab::DriverHost;

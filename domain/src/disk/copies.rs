@@ -40,7 +40,7 @@ pub struct Moving {
 #[serde(default, deny_unknown_fields)]
 pub struct Copies {
     /// The number of the one that counts.
-    #[serde(skip_serializing_if = "is_first")]
+    #[serde(skip_serializing_if = "crate::state::is_zero")]
     pub counts: u64,
     /// The one that is to count.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -48,10 +48,6 @@ pub struct Copies {
     /// Those that are to be removed.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub left: Vec<Home>,
-}
-
-pub(crate) fn is_first(copy: &u64) -> bool {
-    *copy == 0
 }
 
 impl Copies {

@@ -1,0 +1,166 @@
+//! Disks: one set of rules for a VM's own disks and for volumes.
+//!
+//! A disk is a stack of [`Layer`]s, and its files exist in numbered [`Copies`]. Two kinds of rows own disks: a VM owns those
+//! that it was created with, and a volume owns one. Code that moves, counts or removes files treats both alike.
+
+mod copies;
+mod desired;
+mod files;
+mod layer;
+mod placement;
+pub(crate) mod protocol5;
+mod reconcile;
+mod relocate;
+mod removal;
+mod work;
+
+pub use copies::{Copies, Moving};
+pub use desired::{Disks, Origin, Plugged, Rollback};
+pub use files::{Copied, Files, Home, Place, Whose};
+pub use layer::Layer;
+pub use placement::{missing_disks, missing_pool};
+pub(crate) use placement::{note_made, placed, stays_with_disks};
+pub(crate) use reconcile::{reconcile, reconfigure, release_volumes};
+pub(crate) use relocate::{
+    assume_pivoted, begin_move, copied, destination, host_lost, is_irreversible, move_ended,
+};
+pub(crate) use removal::{copy_removed, files_removed, host_gone};
+pub use work::Errand;
+pub(crate) use work::FileWork;
+
+use std::sync::Arc;
+
+use crate::{
+    Draft, Revision, State,
+    id::{PoolId, VmId},
+    name::Name,
+    pool,
+    vm::{Vm, VmSpec},
+    volume::Volume,
+};
+
+/// A row that owns disks.
+pub(crate) trait OwnsDisks {
+    /// Identifies the row.
+    fn owner(&self) -> Whose;
+    /// The size to which the disks can grow, MiB.
+    fn size_mib(&self) -> u64;
+    /// The name of the pool, if the disks are in one, and its identity once a host was chosen.
+    fn pool(&self) -> Option<(&Name, Option<PoolId>)>;
+    /// The location of the current copy. None until a host was chosen.
+    fn home(&self, state: &State) -> Option<Home>;
+    /// The copies of the files.
+    fn copies(&self) -> &Copies;
+    /// The VM whose guest uses the disks.
+    fn used_by(&self) -> Option<VmId>;
+    /// Whether the files must exist, because they may hold data.
+    fn is_made(&self) -> bool;
+    /// Whether the row is being deleted.
+    fn is_deleting(&self) -> bool;
+    /// The entry that changed the row last.
+    fn revision(&self) -> Revision;
+    /// The current copy, if hosts are to remove it too.
+    fn deleted_copy(&self) -> Option<Home> {
+        None
+    }
+    /// Writes the row with other copies.
+    fn put_copies(&self, draft: &mut Draft, copies: Copies);
+    /// Writes the row after a move has made `to` the current copy.
+    fn put_moved(&self, draft: &mut Draft, to: Home, copies: Copies);
+}
+
+impl OwnsDisks for Vm {
+    fn owner(&self) -> Whose {
+        Whose::Vm(self.id)
+    }
+    fn size_mib(&self) -> u64 {
+        let disks = self.spec.disks.iter().map(|disk| u64::from(disk.size_mib));
+        u64::from(self.spec.root_disk_mib) + u64::from(self.image_disk_mib) + disks.sum::<u64>()
+    }
+    fn pool(&self) -> Option<(&Name, Option<PoolId>)> {
+        Some((self.spec.pool.as_ref()?, self.pool))
+    }
+    fn home(&self, state: &State) -> Option<Home> {
+        let host = || state.instance_of(self.id).map(|instance| Place::Host(instance.host));
+        let place = self.pool.map(Place::Pool).or_else(host)?;
+        Some(Home { place, pool: self.spec.pool.clone(), copy: self.copies.counts })
+    }
+    fn copies(&self) -> &Copies {
+        &self.copies
+    }
+    fn used_by(&self) -> Option<VmId> {
+        Some(self.id)
+    }
+    fn is_made(&self) -> bool {
+        true
+    }
+    fn is_deleting(&self) -> bool {
+        self.deleting
+    }
+    fn revision(&self) -> Revision {
+        self.revision
+    }
+    fn put_copies(&self, draft: &mut Draft, copies: Copies) {
+        draft.put(Vm { copies, ..self.clone() });
+    }
+    fn put_moved(&self, draft: &mut Draft, to: Home, copies: Copies) {
+        let spec = Arc::new(VmSpec { pool: to.pool, ..VmSpec::clone(&self.spec) });
+        let pool = to.place.pool();
+        draft.put(Vm { spec, pool, disks_made: pool.is_some(), copies, ..self.clone() });
+    }
+}
+
+impl OwnsDisks for Volume {
+    fn owner(&self) -> Whose {
+        Whose::Volume(self.id)
+    }
+    fn size_mib(&self) -> u64 {
+        self.size_mib.into()
+    }
+    fn pool(&self) -> Option<(&Name, Option<PoolId>)> {
+        Some((self.pool.as_ref()?, self.place.and_then(Place::pool)))
+    }
+    fn home(&self, _: &State) -> Option<Home> {
+        self.location()
+    }
+    fn copies(&self) -> &Copies {
+        &self.copies
+    }
+    fn used_by(&self) -> Option<VmId> {
+        self.attached.map(|attached| attached.vm)
+    }
+    fn is_made(&self) -> bool {
+        self.made
+    }
+    fn is_deleting(&self) -> bool {
+        self.deleting
+    }
+    fn revision(&self) -> Revision {
+        self.revision
+    }
+    fn deleted_copy(&self) -> Option<Home> {
+        self.location().filter(|_| self.deleting)
+    }
+    fn put_copies(&self, draft: &mut Draft, copies: Copies) {
+        draft.put(Volume { copies, ..self.clone() });
+    }
+    fn put_moved(&self, draft: &mut Draft, to: Home, copies: Copies) {
+        draft.put(Volume { place: Some(to.place), pool: to.pool, copies, ..self.clone() });
+    }
+}
+
+impl State {
+    /// The row that owns these files.
+    pub(crate) fn disk_owner(&self, of: Whose) -> Option<Arc<dyn OwnsDisks>> {
+        match of {
+            Whose::Volume(id) => Some(self.volumes.get(&id)?.clone()),
+            Whose::Vm(id) => Some(self.vms.get(&id)?.clone()),
+        }
+    }
+}
+
+/// Updates the indexes of disks after a row has changed.
+pub(crate) fn reindex<R: OwnsDisks>(state: &mut State, old: Option<&R>, new: Option<&R>) {
+    state.indexes.file_work.update(old, new);
+    pool::reindex(&mut state.indexes.pooled, old, new);
+}

@@ -1,0 +1,82 @@
+//! The hosts on which a VM's disks allow it to run.
+//!
+//! A pool is known by the identity stored in it, not by its name alone: a host on which it is not mounted does not have it,
+//! and neither does a host with another pool of the same name.
+
+use crate::{Draft, State, host::Host, id::VmId, vm::Vm};
+
+/// Why a host cannot have the VM's disks, worded to follow a count of hosts.
+#[must_use]
+pub fn missing_pool(vm: &Vm, host: &Host) -> Option<String> {
+    if vm.copies.pivots_to().is_some_and(|home| !home.is_seen_by(host)) {
+        return Some("without the place to which its disks were being moved".to_owned());
+    }
+    lacks_pool(vm, host)
+}
+
+pub(super) fn lacks_pool(vm: &Vm, host: &Host) -> Option<String> {
+    let wanted = vm.spec.pool.as_ref()?;
+    match (host.pools().get(wanted), vm.pool) {
+        (None, _) => Some(format!("without pool {wanted}")),
+        (Some(there), Some(made)) if *there != made => {
+            Some(format!("where pool {wanted} is a different one"))
+        }
+        (Some(_), _) => None,
+    }
+}
+
+/// Why a host cannot have the disks that a VM has beside those of its spec, worded to follow a count of hosts.
+#[must_use]
+pub fn missing_disks(state: &State, vm: &Vm, host: &Host) -> Option<String> {
+    let origin = vm.origin.filter(|_| !vm.cloned && vm.pool.is_none());
+    if let Some(origin) = origin
+        && state.instance_of(origin.vm).is_none_or(|source| source.host != host.id)
+    {
+        return Some("without the snapshot that the VM is cloned from".to_owned());
+    }
+    state.volumes_of(vm.id).find_map(|volume| volume.missing(host))
+}
+
+/// Why the VM cannot leave its host: disks are there that do not go with it.
+pub(crate) fn stays_with_disks(state: &State, vm: &Vm) -> Option<String> {
+    if state.instance_of(vm.id).is_some_and(|instance| instance.is_as_adopted()) {
+        return Some(
+            "it was not started since it was adopted; start or reboot it first".to_owned(),
+        );
+    }
+    let done = state.instance_of(vm.id).is_none_or(|instance| instance.changes >= vm.changes);
+    if !done {
+        return Some("a change of its disks is not finished".to_owned());
+    }
+    if let Some(volume) = state.volumes_of(vm.id).find(|volume| volume.takes().is_some()) {
+        return Some(format!(
+            "its volume {} is on the host and not in a pool; detach it first",
+            volume.name
+        ));
+    }
+    let snapshots = state.snapshots_of(vm.id).count();
+    (snapshots > 0 && vm.spec.pool.is_none()).then(|| {
+        format!("it has {snapshots} snapshots on the host; delete them first, or use a pool")
+    })
+}
+
+/// The VM has a host: nothing holds it up, and its disks will lie in the pool there.
+pub(crate) fn placed(draft: &mut Draft, id: VmId) {
+    let state = draft.state();
+    let Some(vm) = state.vms.get(&id) else { return };
+    let there = |name| Some(*state.host_of(vm)?.pools().get(name)?);
+    let pool = vm.pool.or_else(|| vm.spec.pool.as_ref().and_then(there));
+    if vm.placement_failure.is_some() || pool != vm.pool {
+        let vm = Vm { placement_failure: None, pool, ..Vm::clone(vm) };
+        draft.put(vm);
+    }
+}
+
+/// An instance of the VM has been made, and with it the disks.
+pub(crate) fn note_made(draft: &mut Draft, id: VmId) {
+    let Some(vm) = draft.state().vms.get(&id) else { return };
+    if vm.pool.is_some() && !vm.disks_made {
+        let vm = Vm { disks_made: true, ..Vm::clone(vm) };
+        draft.put(vm);
+    }
+}

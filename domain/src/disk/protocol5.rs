@@ -1,0 +1,106 @@
+//! Disks before protocol 6, and their conversion when it comes into force.
+//!
+//! Protocols 4 and 5 remove a deleted VM's disks from a pool through an instance that never runs: its host releases it and
+//! calls the driver's `discard`. The code stays, because nodes must apply entries of those protocols as their releases did.
+
+use std::sync::Arc;
+
+use newtype_uuid::GenericUuid;
+
+use super::{Layer, placement::lacks_pool};
+use crate::{
+    Draft, Feature,
+    follow::Recheck,
+    host::{Capacity, Host},
+    id::{HostId, InstanceId, VmId},
+    instance::{self, Instance, Phase, Proof, Role},
+    snapshot::Snapshot,
+    vm::{Vm, VmSpec},
+};
+
+/// Converts the rows when protocol 6 comes into force. Snapshots get their list of volumes, and the disks of deleted VMs
+/// are removed like all other files.
+pub(crate) fn upgrade(draft: &mut Draft) {
+    let state = draft.state();
+    let listed = state.snapshots.values().filter_map(|row| {
+        let volumes = state.volumes_attached_before(row.vm, row.layer);
+        (!volumes.is_empty()).then(|| Snapshot { volumes, ..Snapshot::clone(row) })
+    });
+    listed.collect::<Vec<_>>().into_iter().for_each(|row| draft.put(row));
+    for vm in draft.state().indexes.deleting_in_pools.clone() {
+        instance::remove(draft, clearing_instance(vm), Proof::NeverCreated);
+        draft.recheck(Recheck::Vm(vm));
+    }
+}
+
+/// Records that a host has removed a deleted VM's disks from their pool.
+pub(crate) fn cleared(draft: &mut Draft, id: VmId) {
+    let Some(vm) = draft.state().vms.get(&id).filter(|vm| vm.pool.is_some()) else { return };
+    let vm = Vm { pool: None, disks_made: false, ..Vm::clone(vm) };
+    draft.put(vm);
+}
+
+/// Places the instance that removes a deleted VM's disks on a reachable host with their pool: the next one after `last`,
+/// which has failed.
+pub(crate) fn clear(draft: &mut Draft, id: VmId, last: Option<HostId>) {
+    let state = draft.state();
+    let Some(vm) = state.vms.get(&id).filter(|vm| vm.pool.is_some()) else { return };
+    let has_it = |host: &&Arc<Host>| host.is_reachable() && lacks_pool(vm, host).is_none();
+    let next =
+        state.hosts.values().filter(has_it).min_by_key(|host| (Some(host.id) <= last, host.id));
+    let Some(host) = next else { return };
+    let fence = draft.revision();
+    let instance = Instance {
+        id: clearing_instance(id),
+        vm: id,
+        host: host.id,
+        role: Role::Active,
+        fence,
+        phase: Phase::Reserved,
+        // It never runs, and takes nothing of its host.
+        spec: Arc::new(VmSpec { vcpus: 0, memory_mib: 0, ..VmSpec::clone(&vm.spec) }),
+        generation: vm.generation,
+        booked: Capacity::default(),
+        reboots: vm.reboots,
+        starts: 0,
+        changes: 0,
+        frozen: Layer::FIRST,
+        ended: None,
+        failure: None,
+        guarded: false,
+        inherited: false,
+        keeps: false,
+        landing: None,
+        addresses: Vec::new(),
+        rental: None,
+        lost_rental: None,
+        machine: None,
+        revision: fence,
+    };
+    draft.put(instance);
+}
+
+/// Moves those instances off unreachable hosts, and rechecks the VMs that have none.
+pub(crate) fn clear_all(draft: &mut Draft) {
+    if draft.state().has(Feature::UnifiedRemoval) {
+        return;
+    }
+    for vm in draft.state().indexes.deleting_in_pools.clone() {
+        let instance =
+            draft.state().instance_of(vm).filter(|instance| instance.id == clearing_instance(vm));
+        let host = instance.and_then(|instance| draft.state().hosts.get(&instance.host));
+        if let (Some(instance), Some(host)) = (instance, host)
+            && !host.is_reachable()
+        {
+            let (instance, host) = (instance.id, host.id);
+            instance::remove(draft, instance, Proof::NeverCreated);
+            clear(draft, vm, Some(host));
+        }
+        draft.recheck(Recheck::Vm(vm));
+    }
+}
+
+/// The id of the instance that only removes a VM's disks.
+fn clearing_instance(vm: VmId) -> InstanceId {
+    InstanceId::from_untyped_uuid(vm.into_untyped_uuid())
+}

@@ -1,0 +1,152 @@
+//! Changes of a VM's disks, from the request to the host's report.
+//!
+//! A VM counts the changes that were requested, and its instance those that are finished. Each snapshot and attachment
+//! stores the number of its change.
+
+use std::sync::Arc;
+
+use newtype_uuid::GenericUuid;
+
+use super::{Layer, Rollback};
+use crate::{
+    Draft,
+    host::{Capacity, Evidence},
+    id::{OperationId, VmId},
+    instance::{Instance, Phase},
+    limit,
+    operation::{self, Kind, Operation, Status},
+    snapshot::{self, Snapshot},
+    vm::{Vm, VmSpec},
+    volume::Volume,
+};
+
+/// Counts a requested change of a VM's disks. Its instance gets a new fence, so that delayed calls cannot undo the change.
+pub(crate) fn reconfigure(draft: &mut Draft, id: VmId, rollback: Option<Rollback>) {
+    let Some(vm) = draft.state().vms.get(&id).cloned() else { return };
+    // A guest that crashed again and again is not to wait for its next start: it gets other disks.
+    let restarts = if rollback.is_some() { vm.restarts.forgiven() } else { vm.restarts };
+    let rollback = rollback.or(vm.rollback);
+    draft.put(Vm { changes: vm.changes + 1, rollback, restarts, ..Vm::clone(&vm) });
+    if let Some(instance) = draft.state().instance_of(id).cloned() {
+        let fence = draft.revision();
+        draft.put(Instance { fence, ..Instance::clone(&instance) });
+    }
+}
+
+/// Updates a VM, its snapshots and its volumes with the changes that its instance has finished.
+pub(crate) fn reconcile(draft: &mut Draft, id: VmId) {
+    let state = draft.state();
+    let Some(vm) = state.vms.get(&id).filter(|vm| vm.has_disk_changes()).cloned() else { return };
+    let instance = state.instance_of(id).cloned();
+    // On a machine without power nobody has any disk, nor is anybody there to say so.
+    let host = instance.as_ref().and_then(|instance| state.hosts.get(&instance.host));
+    let is_off = host.is_some_and(|host| host.ended() > Some(Evidence::Guard));
+    let left = match &instance {
+        _ if state.may_write_elsewhere(id) => 0,
+        Some(instance) if !is_off => instance.changes,
+        Some(_) | None => vm.changes,
+    };
+    let operation = vm.operation.and_then(|operation| state.operations.get(&operation));
+    let detached = operation.filter(|it| it.kind == Kind::Detach && is_off && it.changes <= left);
+    let detached = detached.map(|operation| operation.id);
+    let Some(instance) = instance else {
+        reconcile_volumes(draft, id, 0, left);
+        return cancel_late_snapshot(draft, id);
+    };
+    let done = instance.changes;
+    let there = !matches!(instance.phase, Phase::Reserved | Phase::Failed);
+    let rollback = vm.rollback.filter(|_| done < vm.changes);
+    let cloned = vm.cloned || (there && vm.origin.is_some());
+    if rollback != vm.rollback || cloned != vm.cloned {
+        draft.put(Vm { rollback, cloned, ..Vm::clone(&vm) });
+    }
+    if done == vm.changes {
+        note_size(draft, &vm, &instance);
+    }
+    mark_taken(draft, id, done, instance.frozen);
+    cancel_late_snapshot(draft, id);
+    reconcile_volumes(draft, id, done, left);
+    if let Some(operation) = detached {
+        operation::end(draft, operation, Status::Done, String::new());
+    }
+}
+
+/// Marks the snapshots of the first `done` changes as taken. `frozen` is the newest layer that began with frozen file
+/// systems. The snapshot that a rollback takes is kept for its full time from now on.
+fn mark_taken(draft: &mut Draft, vm: VmId, done: u32, frozen: Layer) {
+    let is_new = |row: &&Arc<Snapshot>| !row.taken && row.change <= done;
+    let taken: Vec<_> = draft.state().snapshots_of(vm).filter(is_new).cloned().collect();
+    for row in taken {
+        let (frozen, now_ms) = (row.layer == frozen, draft.state().now_ms);
+        let until_ms = if row.until_ms > 0 { now_ms + limit::REPLACED_KEPT_MS } else { 0 };
+        draft.put(Snapshot { taken: true, frozen, until_ms, ..Snapshot::clone(&row) });
+    }
+}
+
+/// Cancels a snapshot that was not taken before its operation ended. Its host would keep trying, and make no other change
+/// to the VM's disks.
+fn cancel_late_snapshot(draft: &mut Draft, id: VmId) {
+    let state = draft.state();
+    let Some(vm) = state.vms.get(&id).filter(|vm| !vm.deleting) else { return };
+    let operation = vm.operation.and_then(|operation| state.operations.get(&operation));
+    if operation.is_some_and(|operation| operation.kind == Kind::Snapshot) {
+        return;
+    }
+    // A rollback's own snapshot is taken with the rollback.
+    let is_late = |row: &&Arc<Snapshot>| !row.taken && row.until_ms == 0;
+    let Some(row) = state.snapshots_of(id).find(is_late).cloned() else { return };
+    let from = (Some(id), OperationId::from_untyped_uuid(uuid::Uuid::nil()));
+    let stuck = state.indexes.operations_stuck.range(from..).take_while(|(of, _)| *of == Some(id));
+    let mut stuck = stuck.filter_map(|(_, stuck)| state.operations.get(stuck));
+    let stuck = stuck.find(|it| it.kind == Kind::Snapshot && it.changes == row.change).cloned();
+    if let Some(stuck) = stuck {
+        // The operation cannot be retried.
+        draft.put(Operation { status: Status::RolledBack, ..Operation::clone(&stuck) });
+    }
+    snapshot::remove(draft, &row);
+    reconfigure(draft, id, None);
+}
+
+/// Marks the volumes attached by the first `made` changes as created, and frees those detached by the first `left`.
+fn reconcile_volumes(draft: &mut Draft, vm: VmId, made: u32, left: u32) {
+    let volumes: Vec<_> = draft.state().volumes_of(vm).cloned().collect();
+    for row in volumes {
+        let Some(attached) = row.attached else { continue };
+        let has_left = attached.leaves.is_some_and(|change| change <= left);
+        let made = row.made || attached.change <= made;
+        if has_left || made != row.made {
+            let attached = (!has_left).then_some(attached);
+            draft.put(Volume { made, attached, ..Volume::clone(&row) });
+        }
+    }
+}
+
+/// Completes the detaching of volumes from a VM whose instance has failed and has no guest. Its driver cannot finish the
+/// change, for example because another disk is missing.
+pub(crate) fn release_volumes(draft: &mut Draft, id: VmId) {
+    let state = draft.state();
+    let Some(vm) = state.vms.get(&id).filter(|_| !state.may_write_elsewhere(id)) else { return };
+    let operation = vm.operation.and_then(|operation| state.operations.get(&operation));
+    let detach = operation.filter(|it| it.kind == Kind::Detach).map(|it| it.id);
+    reconcile_volumes(draft, id, 0, vm.changes);
+    if let Some(operation) = detach {
+        operation::end(draft, operation, Status::Done, String::new());
+    }
+}
+
+/// A guest has its disks and cards as they are wanted, whatever else it was started with. Disks that have gone to a pool
+/// take nothing of the host any more.
+fn note_size(draft: &mut Draft, vm: &Vm, instance: &Instance) {
+    let VmSpec { root_disk_mib, disks, nics, pool, .. } = &*vm.spec;
+    let now = &instance.spec;
+    let is_so = (now.root_disk_mib, &now.disks, &now.nics) == (*root_disk_mib, disks, nics);
+    let disk_mib = instance.booked.disk_mib.min(vm.needs().disk_mib);
+    if is_so && now.pool == *pool && instance.booked.disk_mib == disk_mib {
+        return;
+    }
+    let (root_disk_mib, disks, nics, pool) =
+        (*root_disk_mib, disks.clone(), nics.clone(), pool.clone());
+    let spec = VmSpec { root_disk_mib, disks, nics, pool, ..VmSpec::clone(now) };
+    let booked = Capacity { disk_mib, ..instance.booked };
+    draft.put(Instance { spec: Arc::new(spec), booked, ..Instance::clone(instance) });
+}

@@ -1,0 +1,156 @@
+//! The disk files that hosts have to copy or remove. An index lets a host find its own work without reading that of others.
+
+use std::{collections::BTreeSet, sync::Arc};
+
+use imbl::OrdSet;
+use newtype_uuid::GenericUuid;
+
+use super::{Files, Home, Moving, OwnsDisks, Place, Whose};
+use crate::{
+    Fence, State,
+    host::{Capability, Host},
+    id::{HostId, PoolId, VmId, VolumeId},
+    limit,
+    name::Name,
+    table::shift,
+};
+
+/// What a host is to copy.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Errand {
+    /// What there is.
+    pub from: Files,
+    /// What is to be there.
+    pub to: Files,
+    /// Whether it was made: then it must be there.
+    pub made: bool,
+    /// Since when it is asked for: what was asked for before counts for nothing.
+    pub fence: Fence,
+    /// The VM that has the files. Its guest may write to them meanwhile.
+    pub vm: Option<VmId>,
+    /// Whether the copy may take their place. What a VM has waits for that once nothing remains to be copied.
+    pub pivots: bool,
+}
+
+impl State {
+    /// The copies that `host` is to remove: those that lie on it, and of those in pools its share.
+    pub fn files_to_remove(&self, host: HostId) -> impl Iterator<Item = Files> {
+        let local = self.indexes.file_work.removals_in(Place::Host(host), None);
+        let local = local.map(|(of, copy)| Files { of, copy, pool: None });
+        let pools = self.hosts.get(&host).into_iter().flat_map(|row| row.pools());
+        let pooled = pools.flat_map(move |(name, id)| {
+            let removals =
+                || self.indexes.file_work.removals_in(Place::Pool(*id), Some(name.clone()));
+            let is_ours = removals().next().is_some() && self.remover_in(name, *id) == Some(host);
+            let ours = is_ours.then(removals).into_iter().flatten();
+            ours.map(|(of, copy)| Files { of, copy, pool: Some((name.clone(), *id)) })
+        });
+        local.chain(pooled).take(limit::BATCH_MAX)
+    }
+
+    /// The host that removes files from a pool now. Reachable hosts with the pool take turns, so one that fails blocks
+    /// nothing. A driver that lacks [`Capability::Disks`] can only remove the disks of deleted VMs, so others go first.
+    fn remover_in(&self, name: &Name, pool: PoolId) -> Option<HostId> {
+        const TURN_MS: u64 = 30_000;
+        let has_pool = |host: &&Arc<Host>| host.pools().get(name) == Some(&pool);
+        let hosts = self.hosts.values().filter(|host| host.is_reachable()).filter(has_pool);
+        let (able, others): (Vec<_>, Vec<_>) = hosts.partition(|host| host.can(Capability::Disks));
+        let hosts = if able.is_empty() { others } else { able };
+        let turn = usize::try_from(self.now_ms / TURN_MS).ok()?.checked_rem(hosts.len())?;
+        Some(hosts[turn].id)
+    }
+
+    /// What `host` is to copy now. What a VM has is copied by the VM's host, once nothing else is to be done there to its
+    /// disks.
+    pub fn files_to_copy(&self, host: HostId) -> impl Iterator<Item = Errand> {
+        let errands = self.indexes.file_work.moves().filter_map(move |of| {
+            let owner = self.disk_owner(of)?;
+            let (from, moving) = (owner.home(self)?, owner.copies().moving.as_ref()?);
+            let (carrier, fence) = match owner.used_by() {
+                None => (self.copier(&from, moving)?, owner.revision()),
+                Some(vm) => {
+                    let (row, instance) = (self.vms.get(&vm)?, self.instance_of(vm)?);
+                    let is_ready = instance.changes >= row.changes && instance.phase.has_disks();
+                    (is_ready && !row.deleting).then_some((instance.host, instance.fence))?
+                }
+            };
+            (carrier == host).then(|| Errand {
+                from: from.files(of),
+                to: moving.to.files(of),
+                made: owner.is_made(),
+                fence,
+                vm: owner.used_by(),
+                pivots: moving.pivots,
+            })
+        });
+        errands.take(limit::COPIES_OF_HOST_MAX)
+    }
+
+    /// Who copies files that no VM has: the host that has begun, and another one if that is lost. When the files were on the
+    /// lost host, the other one only finds out whether the copy has all that they had.
+    fn copier(&self, from: &Home, moving: &Moving) -> Option<HostId> {
+        let begun = self.hosts.get(&moving.host);
+        if begun.is_some_and(|host| host.is_reachable()) {
+            return Some(moving.host);
+        }
+        let can_end = |host: &&Arc<Host>| match from.place {
+            Place::Host(_) => true,
+            // Until it is removed the lost host may copy still, and two would write the same files.
+            Place::Pool(_) => begun.is_none() && from.is_seen_by(host),
+        };
+        let mut hosts = self.hosts.values().filter(|host| host.is_reachable());
+        hosts.find(|host| moving.to.is_seen_by(host) && can_end(host)).map(|host| host.id)
+    }
+}
+
+/// A copy to remove: its place, the name of its pool, its owner and its number.
+type Removal = (Place, Option<Name>, Whose, u64);
+
+/// The index.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct FileWork {
+    moves: OrdSet<Whose>,
+    removals: OrdSet<Removal>,
+}
+
+/// One row's entries in the index of removals.
+fn removals_of(row: &impl OwnsDisks) -> BTreeSet<Removal> {
+    let (of, current) = (row.owner(), row.deleted_copy());
+    let removal = |home: &Home| (home.place, home.files(of).pool.map(|it| it.0), of, home.copy);
+    row.copies().left.iter().chain(&current).map(removal).collect()
+}
+
+impl FileWork {
+    /// Replaces the entries of a row that has changed.
+    pub(super) fn update<R: OwnsDisks>(&mut self, old: Option<&R>, new: Option<&R>) {
+        let moves = |row: &R| row.copies().moving.is_some().then(|| row.owner());
+        shift(&mut self.moves, old.and_then(moves), new.and_then(moves));
+        let [old, new] = [old, new].map(|row| row.map(removals_of).unwrap_or_default());
+        for removal in old.difference(&new) {
+            self.removals.remove(removal);
+        }
+        self.removals.extend(new.difference(&old).cloned());
+    }
+
+    /// The volumes and VMs whose files are being moved.
+    pub(super) fn moves(&self) -> impl Iterator<Item = Whose> {
+        self.moves.iter().copied()
+    }
+
+    /// The copies to remove from one host, or from one pool under one of its names: owner and number.
+    pub(super) fn removals_in(
+        &self,
+        place: Place,
+        pool: Option<Name>,
+    ) -> impl Iterator<Item = (Whose, u64)> {
+        let first = Whose::Volume(VolumeId::from_untyped_uuid(uuid::Uuid::nil()));
+        let found = self.removals.range((place, pool.clone(), first, 0)..);
+        let found = found.take_while(move |(at, name, ..)| (*at, name) == (place, &pool));
+        found.map(|(_, _, of, copy)| (*of, *copy))
+    }
+
+    /// The volumes and VMs that have a copy to remove anywhere.
+    pub(crate) fn removals(&self) -> impl Iterator<Item = Whose> {
+        self.removals.iter().map(|(_, _, of, _)| *of)
+    }
+}

@@ -1,0 +1,29 @@
+//! The removal of an instance's row. The cluster then no longer looks after its guest, its disks or its rented machine.
+
+use super::Instance;
+use crate::{Draft, id::InstanceId};
+
+/// The reason why nothing is left to look after.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Proof {
+    /// Its driver has reported that it does not exist.
+    Absent,
+    /// No driver has created it.
+    NeverCreated,
+    /// Its host is lost. If the host returns, it finds the instance as a stray.
+    HostLost,
+    /// The VM's guest was found on another host.
+    FoundElsewhere,
+    /// An admin has deleted its provider.
+    ProviderDeleted,
+}
+
+/// Deletes the row. A rented machine costs money until it is released, so only its driver or an admin can end its row.
+pub(crate) fn remove(draft: &mut Draft, id: InstanceId, proof: Proof) {
+    debug_assert!(
+        matches!(proof, Proof::Absent | Proof::ProviderDeleted)
+            || draft.state().instances.get(&id).is_none_or(|row| row.rental.is_none()),
+        "{proof:?} does not show that the machine of instance {id} is released"
+    );
+    draft.delete::<Instance>(id);
+}

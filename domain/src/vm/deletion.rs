@@ -1,0 +1,99 @@
+//! The deletion of a VM. Its row stays until no instance and none of its disk files are left.
+//!
+//! ```text
+//!  may_delete ─► deleting ─► instances released ─► files in pools removed ─► row deleted, with its snapshots
+//! ```
+
+use std::sync::Arc;
+
+use super::{
+    Vm,
+    decide::{existing, wish},
+};
+use crate::{
+    Draft, Feature, Revision, State,
+    disk::{self, Home, OwnsDisks, Place},
+    host::Evidence,
+    id::{OperationId, VmId},
+    instance::{self, Instance, Proof},
+    operation::{self, Kind},
+    rejected::{Reason, Rejected},
+    snapshot, volume,
+};
+
+/// Deletes a VM by a new operation.
+pub(crate) fn delete(
+    draft: &mut Draft,
+    id: VmId,
+    etag: Option<Revision>,
+    operation: OperationId,
+) -> Result<(), Rejected> {
+    let vm = existing(draft, id, etag)?;
+    may_delete(draft.state(), &vm)?;
+    wish(draft, vm, operation, Kind::Delete, begin)
+}
+
+/// Refuses if the VM is protected or is being cloned.
+pub(super) fn may_delete(state: &State, vm: &Vm) -> Result<(), Rejected> {
+    if vm.spec.deletion_protection {
+        let message = format!(
+            "VM {} is protected; update it with `--deletion-protection false` first",
+            vm.name
+        );
+        return Err(Rejected::new(Reason::DeletionProtected, message));
+    }
+    if let Some(clone) = state.clone_of(vm.id, None) {
+        let message =
+            format!("VM {} is still being cloned from VM {}; try again later", clone.name, vm.name);
+        return Err(Rejected::new(Reason::VmBusy, message));
+    }
+    Ok(())
+}
+
+/// Marks a VM for deletion, which cannot be undone. The handler of the command has called [`may_delete`].
+pub(super) fn begin(vm: &mut Vm) {
+    vm.deleting = true;
+}
+
+/// Takes the next step in the deletion of a VM.
+pub(crate) fn continue_deletion(draft: &mut Draft, id: VmId) {
+    forget_powered_off(draft, id);
+    let state = draft.state();
+    let is_released = state.instance_of(id).is_none() && state.spare_of(id).is_none();
+    let Some(vm) = state.vms.get(&id).filter(|_| is_released).cloned() else { return };
+    if vm.pool.is_some() && !state.has(Feature::UnifiedRemoval) {
+        return disk::protocol5::clear(draft, id, None);
+    }
+    if vm.pool.is_some() || vm.copies.has_errands() {
+        return remove_files(draft, &vm);
+    }
+    draft.delete::<Vm>(id);
+    snapshot::remove_all(draft, id);
+    volume::vm_gone(draft, id);
+    operation::vm_gone(draft, id, vm.operation);
+}
+
+/// Forgets the instances on machines that are powered off. No node can release them.
+fn forget_powered_off(draft: &mut Draft, id: VmId) {
+    let state = draft.state();
+    let is_off = |instance: &&Arc<Instance>| {
+        state.hosts.get(&instance.host).is_some_and(|host| host.ended() > Some(Evidence::Guard))
+    };
+    let instances = [state.instance_of(id), state.spare_of(id)].into_iter().flatten();
+    for instance in instances.filter(is_off).map(|it| it.id).collect::<Vec<_>>() {
+        instance::remove(draft, instance, Proof::HostLost);
+    }
+}
+
+/// Lists all copies in pools for removal. Those on a host were removed with the instance there.
+fn remove_files(draft: &mut Draft, vm: &Vm) {
+    let state = draft.state();
+    let mut copies = vm.copies.without_move();
+    // Disks that no host has reported hold no data, so the deletion does not wait for a pool that no host has.
+    let has_pool = |home: &Home| state.hosts.values().any(|host| home.is_seen_by(host));
+    copies.left.extend(vm.home(state).filter(|home| vm.disks_made || has_pool(home)));
+    let copies = copies.after_removal(|home| matches!(home.place, Place::Host(_)));
+    if vm.pool.is_some() || copies != vm.copies {
+        draft.put(Vm { pool: None, copies, ..vm.clone() });
+    }
+}

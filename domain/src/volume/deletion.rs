@@ -1,0 +1,87 @@
+//! The deletion of a volume. Its row stays until hosts have removed all its files.
+
+use super::{
+    Volume,
+    decide::{in_use, known},
+    relocate,
+};
+use crate::{
+    Draft, Feature, Revision,
+    disk::{Copies, Whose},
+    id::{VmId, VolumeId},
+    name::Name,
+    rejected::Rejected,
+    table::Resource,
+};
+
+/// Deletes a volume, unless a VM has it or a move of it can still be cancelled.
+pub(super) fn delete(
+    draft: &mut Draft,
+    id: VolumeId,
+    etag: Option<Revision>,
+) -> Result<(), Rejected> {
+    let volume = known(draft.state(), id, etag)?;
+    if let Some(attached) = volume.attached {
+        return Err(in_use(draft.state(), &volume, attached.vm));
+    }
+    relocate::give_way(draft, &volume)?;
+    begin(draft, &volume);
+    draft.reply_object("volume", id);
+    Ok(())
+}
+
+/// Frees the volumes of a deleted VM, or deletes them if they were to be deleted with it.
+pub(crate) fn vm_gone(draft: &mut Draft, vm: VmId) {
+    let volumes: Vec<_> = draft.state().volumes_of(vm).cloned().collect();
+    for row in volumes {
+        // A user who detaches a volume wants to keep it.
+        let is_leaving = row.attached.is_some_and(|attached| attached.leaves.is_some());
+        if row.goes_with_vm && !(is_leaving && draft.state().has(Feature::KeptDetachingVolumes)) {
+            begin(draft, &row);
+        } else {
+            draft.put(Volume { attached: None, ..Volume::clone(&row) });
+        }
+    }
+}
+
+/// Marks a volume for removal by a host. A volume without files is deleted at once.
+fn begin(draft: &mut Draft, volume: &Volume) {
+    match volume.place {
+        None => draft.delete::<Volume>(volume.id),
+        Some(_) => {
+            let copies = volume.copies.without_move();
+            draft.put(Volume { deleting: true, attached: None, copies, ..Volume::clone(volume) });
+        }
+    }
+}
+
+/// Records which files of a deleted volume still exist. The row is deleted with the last of them.
+pub(crate) fn continue_deletion(
+    draft: &mut Draft,
+    id: VolumeId,
+    copies: Copies,
+    has_current: bool,
+) {
+    let Some(old) = draft.state().volumes.get(&id).cloned() else { return };
+    let new = Volume { place: old.place.filter(|_| has_current), copies, ..Volume::clone(&old) };
+    if !has_current && new.copies.left.is_empty() {
+        draft.delete::<Volume>(id);
+    } else if new != *old {
+        draft.put(new);
+    }
+}
+
+/// Takes the volumes that still wait for removal out of a deleted project.
+pub(crate) fn forget_project(draft: &mut Draft, project: &Name) {
+    if !draft.state().has(Feature::OrphanedVolumes) {
+        return;
+    }
+    for of in draft.state().indexes.file_work.removals().collect::<Vec<_>>() {
+        if let Whose::Volume(id) = of
+            && let Some(row) = draft.state().volumes.get(&id).cloned()
+            && row.project() == Some(project)
+        {
+            draft.put(Volume { project_deleted: true, ..Volume::clone(&row) });
+        }
+    }
+}
