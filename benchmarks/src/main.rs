@@ -6,6 +6,7 @@
 )]
 
 mod book;
+mod compare;
 mod etcd;
 mod field;
 mod growth;
@@ -59,6 +60,15 @@ struct Cli {
     /// Measure nothing, and write the page anew of the figures that are there.
     #[arg(long, conflicts_with_all = ["rows", "clients", "short"])]
     page_only: bool,
+    /// Compare builds with each other by turns, and print a table. Each is a directory with the programs.
+    #[arg(long, value_name = "DIRECTORY", value_delimiter = ',', conflicts_with_all = ["rows", "growth"])]
+    compare: Vec<PathBuf>,
+    /// How often each build is measured.
+    #[arg(long, value_name = "N", default_value_t = 5, requires = "compare")]
+    rounds: usize,
+    /// Leave out the idle clusters of the comparison.
+    #[arg(long, requires = "compare")]
+    no_idle: bool,
     /// Only see that it works: the figures mean nothing.
     #[arg(long)]
     short: bool,
@@ -71,6 +81,10 @@ struct Cli {
 }
 
 impl Cli {
+    fn extent(&self) -> Extent {
+        if self.short { Extent::short() } else { Extent::whole(self.clients.clone()) }
+    }
+
     /// Whether one of these rows is to be taken.
     fn wants(&self, rows: &[u8]) -> bool {
         self.rows.is_empty() || rows.iter().any(|row| self.rows.contains(row))
@@ -100,6 +114,10 @@ fn failed(error: &anyhow::Error) -> ExitCode {
 
 /// Measures, and writes what there is, also when a row failed.
 async fn measure(cli: &Cli) -> Result<()> {
+    if !cli.compare.is_empty() {
+        let extent = Extent { rounds: cli.rounds, ..cli.extent() };
+        return compare::compare(&cli.compare, &extent, !cli.no_idle).await;
+    }
     let around = Circumstances::look()?;
     let in_memory = around.disk == "tmpfs" && !cli.short;
     ensure!(!in_memory, "/tmp lies in memory, where a sync costs nothing; mount a disk there");
@@ -126,7 +144,7 @@ async fn measure(cli: &Cli) -> Result<()> {
 }
 
 async fn rows(cli: &Cli, programs: PathBuf, book: &mut Book) -> Result<()> {
-    let extent = if cli.short { Extent::short() } else { Extent::whole(cli.clients.clone()) };
+    let extent = cli.extent();
     let wanted = |rows: &[u8]| cli.wants(rows);
     if wanted(&[7]) {
         placement::measure(&extent, book)?;

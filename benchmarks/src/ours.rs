@@ -92,6 +92,20 @@ impl Ours {
         Ok(())
     }
 
+    /// Stops the nodes in order, so that an instrumented build writes its profile.
+    ///
+    /// # Errors
+    /// If a node does not run, or does not stop in time.
+    pub(crate) async fn shut_down(mut self) -> Result<()> {
+        for node in 0..self.nodes {
+            self.cluster.terminate(node)?;
+        }
+        for node in 0..self.nodes {
+            self.cluster.await_end(node).await?;
+        }
+        Ok(())
+    }
+
     /// The processes of its nodes.
     ///
     /// # Errors

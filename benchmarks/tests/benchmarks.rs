@@ -55,6 +55,21 @@ fn only_the_chosen_row_is_measured() {
 }
 
 #[test]
+fn a_comparison_of_builds_is_measured() {
+    let program = std::path::Path::new(env!("CARGO_BIN_EXE_benchmarks"));
+    let build = program.parent().unwrap().display();
+    let builds = format!("--compare={build},{build}");
+    let run = Command::new(program).args(["--short", "--rounds=1", &builds]).output().unwrap();
+    assert!(run.status.success(), "{}", String::from_utf8_lossy(&run.stderr));
+    let table = String::from_utf8(run.stdout).unwrap();
+    for name in ["create, 2 clients", "read, 2 clients", "idle: MiB"] {
+        let row = table.lines().find(|line| line.starts_with(&format!("| {name}"))).unwrap();
+        let cells: Vec<_> = row.split('|').map(str::trim).collect();
+        assert!(cells[2].ends_with(", 1.00") && !cells[3].contains("NaN"), "{row}");
+    }
+}
+
+#[test]
 fn growth_is_measured() {
     let links = lab::bridges_are_possible().and_then(|()| lab::late_packets_are_possible());
     if let Err(why) = &links {

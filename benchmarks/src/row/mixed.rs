@@ -12,11 +12,12 @@ use crate::{
     book::{Aim, Book},
     field::Field,
     load::{Asker, Askers, pace},
+    ours::Ours,
     row::writes::{Maker, update},
 };
 
 /// What is asked each second.
-const PER_S: u32 = 10_000;
+pub(crate) const PER_S: u32 = 10_000;
 /// Of a hundred, so many are reads.
 const READS_PERCENT: u8 = 90;
 /// Who ask, in turn.
@@ -26,11 +27,8 @@ const ASKERS: usize = 256;
 pub(crate) async fn measure(field: &Field, book: &mut Book) -> Result<()> {
     let extent = &field.extent;
     field.etcd.pause()?;
-    let clients = field.clients(ASKERS).await?.into_iter();
     let vms = extent.vms;
-    let mixed = |client| Box::new(Mixed::new(client, vms, READS_PERCENT)) as _;
-    let askers: Askers = clients.map(mixed).collect();
-    let seen = pace(askers, PER_S, extent.mixed).await?;
+    let seen = pace(askers(&field.ours, vms).await?, PER_S, extent.mixed).await?;
     field.etcd.resume(field.extent.settle).await?;
     let case = format!("{PER_S} a second, {READS_PERCENT} % reads, of {vms} VMs");
     let held = Aim::AtLeast(f64::from(PER_S) * 0.99);
@@ -39,6 +37,12 @@ pub(crate) async fn measure(field: &Field, book: &mut Book) -> Result<()> {
     book.alone(4, &case, "ms, p95", vec![seen.p95_ms], Aim::AtMost(20.0));
     book.alone(4, &case, "ms, p99", vec![seen.p99_ms], Aim::AtMost(100.0));
     Ok(())
+}
+
+/// The clients of this row, in a cluster with so many VMs.
+pub(crate) async fn askers(ours: &Ours, vms: usize) -> Result<Askers> {
+    let clients = ours.many_clients(ASKERS).await?.into_iter();
+    Ok(clients.map(|client| Box::new(Mixed::new(client, vms, READS_PERCENT)) as _).collect())
 }
 
 /// Reads a VM of those that were made for the lists, or changes its label.

@@ -79,7 +79,11 @@ pub(crate) async fn measure_streams(field: &mut Field, book: &mut Book) -> Resul
     Ok(())
 }
 
-async fn askers(kind: &str, prefix: &str, makers: impl Iterator<Item = Maker>) -> Result<Askers> {
+pub(crate) async fn askers(
+    kind: &str,
+    prefix: &str,
+    makers: impl Iterator<Item = Maker>,
+) -> Result<Askers> {
     let mut askers: Askers = Vec::new();
     for (number, maker) in makers.enumerate() {
         let name = format!("{prefix}-{number}");
