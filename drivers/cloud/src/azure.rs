@@ -114,7 +114,7 @@ struct Console {
 impl Azure {
     /// The path of the subscription.
     async fn subscription(&self) -> Result<String, DriverError> {
-        let token = self.session.token(None).await?;
+        let token = self.session.token().await?;
         Ok(format!("/subscriptions/{}", token.subscription))
     }
 
@@ -287,19 +287,7 @@ impl Cloud for Azure {
         };
         let id = id.to_lowercase();
         match self.session.ask(&call).await {
-            Ok(_) => Ok(Machine {
-                id,
-                name,
-                key: Some(wanted.key),
-                zone: wanted.zone.clone(),
-                machine: wanted.machine.clone(),
-                state: State::Changing,
-                fault: None,
-                addresses: Vec::new(),
-                taken_back: false,
-                token: None,
-                disk_mib: 0,
-            }),
+            Ok(_) => Ok(Machine::requested(wanted, id)),
             Err(error) if error.kind == ErrorKind::Conflict => match self.machine(&id).await {
                 Ok(there) if there.key == Some(wanted.key) => Ok(there),
                 Ok(_) => Err(error),

@@ -4,13 +4,14 @@
 //!  Request ─► limit: its turn ─► breaker: does the cloud answer at all ─► sent once ─► answer: what it means
 //! ```
 //!
-//! Nothing is sent twice: only whoever asks knows whether that is safe.
+//! `Http` sends nothing twice: only the caller knows whether that is safe. [`Login`] adds a token to requests.
 
 mod answer;
 mod breaker;
 mod clock;
 mod endpoint;
 mod limit;
+mod login;
 mod record;
 #[cfg(test)]
 mod tests;
@@ -27,6 +28,7 @@ use crate::Kind;
 pub(crate) use answer::Answer;
 pub use answer::causes;
 pub use endpoint::{Resolver, check_endpoint};
+pub(crate) use login::{CHANGE_DELAY_MAX, Login};
 pub use record::INVENTORY;
 pub use upload::Content;
 pub(crate) use upload::Upload;

@@ -145,6 +145,23 @@ impl Reason {
 }
 
 impl Machine {
+    /// Describes a machine that the cloud has just begun to create under this id.
+    pub(crate) fn requested(wanted: &Wanted, id: String) -> Machine {
+        Machine {
+            id,
+            name: wanted.machine_name(),
+            key: Some(wanted.key),
+            zone: wanted.zone.clone(),
+            machine: wanted.machine.clone(),
+            state: State::Changing,
+            fault: None,
+            addresses: Vec::new(),
+            taken_back: false,
+            token: None,
+            disk_mib: 0,
+        }
+    }
+
     /// Whether it is only what was left of a machine.
     #[must_use]
     pub fn is_leftover(&self) -> bool {

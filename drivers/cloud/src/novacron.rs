@@ -29,7 +29,7 @@ use telemetry::trace;
 use crate::{
     Account, Adopting, Cloud, Images,
     credentials::{Credentials, Problem},
-    machine::{Key, Machine, State, Wanted},
+    machine::{Key, Machine, Wanted},
     size,
 };
 use failure::{Call, failure};
@@ -280,19 +280,8 @@ impl Cloud for Peer {
         {
             return self.taken(wanted).await;
         }
-        Ok(Machine {
-            id: self.changed(answer).await?.object,
-            name: wanted.machine_name(),
-            key: Some(wanted.key),
-            zone: self.project.clone(),
-            machine: wanted.machine.clone(),
-            state: State::Changing,
-            fault: None,
-            addresses: Vec::new(),
-            taken_back: false,
-            token: None,
-            disk_mib: 0,
-        })
+        let id = self.changed(answer).await?.object;
+        Ok(Machine { zone: self.project.clone(), ..Machine::requested(wanted, id) })
     }
 
     fn keeps_keys(&self) -> bool {

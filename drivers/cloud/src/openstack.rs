@@ -37,7 +37,7 @@ use self::{
     server::Server,
     session::Session,
 };
-use crate::{Account, Adopting, Cloud, Credentials, Images, Key, Machine, State, Wanted};
+use crate::{Account, Adopting, Cloud, Credentials, Images, Key, Machine, Wanted};
 
 pub(crate) use credentials::read;
 
@@ -192,7 +192,7 @@ fn request(wanted: &Wanted, Terms { flavor, networks }: Terms, volume_gib: Optio
 #[async_trait]
 impl Cloud for OpenStack {
     async fn account(&self) -> Result<Account, DriverError> {
-        let id = self.session.token(None).await?.project.clone();
+        let id = self.session.token().await?.project.clone();
         let path = "/os-availability-zone";
         let zones: Zones = self.session.get("list-zones", Service::Compute, path).await?;
         let zones = zones.zones.into_iter().filter(|zone| zone.state.available);
@@ -242,19 +242,7 @@ impl Cloud for OpenStack {
         }
         let answer = answer.map_err(network::explain)?;
         let made: One<Made> = answer::parse(&answer, true)?;
-        Ok(Machine {
-            id: made.server.id,
-            name: wanted.machine_name(),
-            key: Some(wanted.key),
-            zone: wanted.zone.clone(),
-            machine: wanted.machine.clone(),
-            state: State::Changing,
-            fault: None,
-            addresses: Vec::new(),
-            taken_back: false,
-            token: None,
-            disk_mib: 0,
-        })
+        Ok(Machine::requested(wanted, made.server.id))
     }
 
     fn keeps_keys(&self) -> bool {

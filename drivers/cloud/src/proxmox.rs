@@ -263,19 +263,7 @@ impl Cloud for Proxmox {
             self.delete(&wanted.key, None).await?;
         }
         made?;
-        Ok(Machine {
-            id: number_of(&wanted.key).to_string(),
-            name: wanted.machine_name(),
-            key: Some(wanted.key),
-            zone: wanted.zone.clone(),
-            machine: wanted.machine.clone(),
-            state: State::Changing,
-            fault: None,
-            addresses: Vec::new(),
-            taken_back: false,
-            token: None,
-            disk_mib: 0,
-        })
+        Ok(Machine::requested(wanted, number_of(&wanted.key).to_string()))
     }
 
     fn keeps_keys(&self) -> bool {

@@ -14,8 +14,6 @@ use crate::{
 };
 
 const PUBLIC: &str = "https://login.microsoftonline.com";
-/// A token is renewed so long before its end that whatever was asked with it is done by then.
-const SPARE: Duration = Duration::from_secs(300);
 
 /// The request for a token, for the Resource Manager at `audience`.
 pub(super) fn request(credentials: &Credentials, audience: &str) -> Request {
@@ -54,7 +52,7 @@ struct Refusal {
     error_description: String,
 }
 
-/// The token, and how long to use it.
+/// Parses the token and its lifetime.
 pub(super) fn issued(answer: &Answer) -> Result<(Duration, Secret), DriverError> {
     if answer.status >= 300 {
         let refusal: Refusal = serde_json::from_slice(&answer.body).unwrap_or_default();
@@ -75,8 +73,7 @@ pub(super) fn issued(answer: &Answer) -> Result<(Duration, Secret), DriverError>
         return Err(DriverError::new(kind, message));
     }
     let issued: Issued = answer::parse(answer)?;
-    let whole = Duration::from_secs(issued.expires_in);
-    Ok((whole - SPARE.min(whole / 2), Secret::new(issued.access_token)))
+    Ok((Duration::from_secs(issued.expires_in), Secret::new(issued.access_token)))
 }
 
 #[derive(Deserialize)]
@@ -121,7 +118,7 @@ mod tests {
     }
 
     #[test]
-    fn a_token_is_asked_for_and_renewed_in_time() {
+    fn tokens_are_requested_and_responses_parsed() {
         let text = r#"{"appId": "a", "password": "p&q", "tenant": "t"}"#;
         let asked = request(&credentials::read(text, "").unwrap(), "https://api");
         assert_eq!(asked.url, "https://login.microsoftonline.com/t/oauth2/v2.0/token");
@@ -129,7 +126,7 @@ mod tests {
         assert_eq!(String::from_utf8(asked.body).unwrap(), form);
         let body = r#"{"token_type": "Bearer", "expires_in": 3599, "access_token": "x"}"#;
         let (lifetime, token) = issued(&answer(200, body)).unwrap();
-        assert_eq!((lifetime.as_secs(), token.reveal()), (3299, "x"));
+        assert_eq!((lifetime.as_secs(), token.reveal()), (3599, "x"));
         let body = r#"{"error": "invalid_client", "error_description": "AADSTS7000222: The key is expired.\r\nTrace ID: 1"}"#;
         let error = issued(&answer(401, body)).unwrap_err();
         assert!(error.kind == ErrorKind::Auth && !error.message.contains("Trace"), "{error}");

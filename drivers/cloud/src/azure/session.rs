@@ -7,22 +7,17 @@ use http::Method;
 use reqwest::Url;
 use serde::{Deserialize, de::DeserializeOwned};
 use serde_json::Value;
-use tokio::{sync::Mutex, time::Instant};
+use tokio::time::Instant;
 
 use super::{answer, credentials, login};
 use crate::{
     Credentials, Kind, Secret,
-    http::{Answer, Http, Request},
+    http::{Answer, CHANGE_DELAY_MAX, Http, Login, Request},
 };
 
 const PUBLIC: &str = "https://management.azure.com";
 /// Where the retail prices are.
 const PRICES: &str = "https://prices.azure.com";
-/// Refused credentials are not tried again for so long.
-const REFUSED_FOR: Duration = Duration::from_secs(60);
-/// How long a change may wait for a token, and for what else has to be known before it. Whoever wants it holds a lease that
-/// may end; the next time all of that is known.
-const LATE: Duration = Duration::from_secs(1);
 /// The most pages that a list may have.
 const PAGES_MAX: usize = 1_000;
 
@@ -58,12 +53,8 @@ pub(super) struct Session {
     credentials: Credentials,
     /// Where the Resource Manager is.
     base: String,
-    /// What was said last, and until when that counts. Whoever asks again holds it, and the others wait for the answer.
-    login: Mutex<Option<(Instant, Login)>>,
+    login: Login<Token>,
 }
-
-/// What came of asking for a token.
-type Login = Result<Arc<Token>, DriverError>;
 
 /// What requests are made with.
 pub(super) struct Token {
@@ -91,19 +82,15 @@ impl Session {
             http: Http::new(Kind::Azure, region)?,
             credentials: credentials.clone(),
             base: base.to_owned(),
-            login: Mutex::new(None),
+            login: Login::new(),
         })
     }
 
     /// Sends a request. A refusal is an error.
     pub(super) async fn ask(&self, call: &Call) -> Result<Answer, DriverError> {
-        let token = self.token(None).await?;
-        let mut answer = self.send(call, &token.bearer).await?;
-        if answer.status == 401 {
-            // The token was revoked. Nothing has happened, so the same may be asked with a new one.
-            let token = self.token(Some(&token)).await?;
-            answer = self.send(call, &token.bearer).await?;
-        }
+        let deadline = call.changes.map(|since| since + CHANGE_DELAY_MAX);
+        let request = |token: &Token| Ok(self.request(call, &token.bearer));
+        let answer = self.login.send(&self.http, || self.log_in(), deadline, request).await?;
         answer::accepted(answer, call.changes.is_some())
     }
 
@@ -177,49 +164,25 @@ impl Session {
         answer::accepted(answer, false)
     }
 
-    async fn send(&self, call: &Call, bearer: &Secret) -> Result<Answer, DriverError> {
-        if call.changes.is_some_and(|since| since.elapsed() > LATE) {
-            let message =
-                "the cloud was slow to give what a change needs; it is asked for the change again";
-            return Err(DriverError::new(ErrorKind::Transient, message));
-        }
+    fn request(&self, call: &Call, bearer: &Secret) -> Request {
         let mut headers = vec![
             ("authorization", format!("Bearer {}", bearer.reveal())),
             ("content-type", "application/json".to_owned()),
         ];
         headers.extend(call.condition.clone());
-        let request = Request {
+        Request {
             call: call.name,
             method: call.method.clone(),
             url: format!("{}{}", self.base, call.path),
             headers,
             body: call.body.as_ref().map(|body| body.to_string().into_bytes()).unwrap_or_default(),
             changes: call.changes.is_some(),
-        };
-        self.http.send(request).await
+        }
     }
 
-    /// The token, or a new one if it was refused.
-    pub(super) async fn token(&self, refused: Option<&Arc<Token>>) -> Login {
-        let mut login = self.login.lock().await;
-        if let Some((until, last)) = &*login {
-            let is_refused =
-                matches!((refused, last), (Some(old), Ok(last)) if Arc::ptr_eq(old, last));
-            if Instant::now() < *until && !is_refused {
-                return last.clone();
-            }
-        }
-        let (lifetime, new) = match self.log_in().await {
-            Ok((lifetime, token)) => (lifetime, Ok(Arc::new(token))),
-            Err(error) if error.kind == ErrorKind::Auth => (REFUSED_FOR, Err(error)),
-            // No machine is meant.
-            Err(error) if error.kind == ErrorKind::NotFound => {
-                return Err(DriverError::new(ErrorKind::Transient, error.message));
-            }
-            Err(error) => return Err(error),
-        };
-        *login = Some((Instant::now() + lifetime, new.clone()));
-        new
+    /// Returns a valid token.
+    pub(super) async fn token(&self) -> Result<Arc<Token>, DriverError> {
+        self.login.token(|| self.log_in()).await
     }
 
     async fn log_in(&self) -> Result<(Duration, Token), DriverError> {
@@ -232,7 +195,8 @@ impl Session {
             true => wanted.to_owned(),
             false => {
                 let path = format!("/subscriptions?api-version={}", super::SUBSCRIPTIONS);
-                let answer = self.send(&Call::get("list-subscriptions", path), &bearer).await?;
+                let request = self.request(&Call::get("list-subscriptions", path), &bearer);
+                let answer = self.http.send(request).await?;
                 let page: Page<login::Subscription> =
                     answer::parse(&answer::accepted(answer, false)?)?;
                 login::choose(page.value, wanted)?

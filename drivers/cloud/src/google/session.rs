@@ -1,14 +1,11 @@
 //! Requests to Compute Engine, with a token that is renewed in time, and what becomes of them.
 
-use std::{sync::Arc, time::Duration};
+use std::time::Duration;
 
 use drivers::{DriverError, ErrorKind};
 use reqwest::Url;
 use serde::de::DeserializeOwned;
-use tokio::{
-    sync::Mutex,
-    time::{Instant, sleep},
-};
+use tokio::time::{Instant, sleep};
 
 use super::{
     answer::Operation,
@@ -19,18 +16,15 @@ use super::{
 };
 use crate::{
     Credentials, Kind, Secret,
-    http::{Answer, Http, Request},
+    http::{Http, Login, Request},
 };
 
 const ENDPOINT: &str = "https://compute.googleapis.com";
 const VERSION: &str = "/compute/v1";
 /// The most pages that a list may have. Google gives 500 machines at once.
 const PAGES_MAX: usize = 1000;
-/// Refused credentials are not tried again for so long.
-const REFUSED_FOR: Duration = Duration::from_secs(60);
-/// How long a change may wait for a token, and for what else has to be known before it. Whoever wants it holds a lease that
-/// may end; the next time all of that is known.
-const LATE: Duration = Duration::from_secs(3);
+/// Longer than at other clouds: creating a machine may take two requests, and the second waits for the first.
+const CHANGE_DELAY_MAX: Duration = Duration::from_secs(3);
 /// How long to wait for the end of an operation. The whole change may take 45 s.
 const PATIENCE: Duration = Duration::from_secs(30);
 /// Between two looks at an operation: at first, and at most.
@@ -42,12 +36,8 @@ pub(super) struct Session {
     credentials: Credentials,
     /// The URL of the API, with its version.
     url: String,
-    /// What Google said last, and until when that counts. Whoever asks again holds it, and the others wait for the answer.
-    login: Mutex<Option<(Instant, Login)>>,
+    login: Login<Secret>,
 }
-
-/// What came of asking for a token.
-type Login = Result<Arc<Secret>, DriverError>;
 
 impl Session {
     pub(super) fn new(
@@ -61,7 +51,7 @@ impl Session {
             http: Http::new(Kind::Google, region)?,
             credentials: credentials.clone(),
             url: format!("{endpoint}{VERSION}"),
-            login: Mutex::new(None),
+            login: Login::new(),
         })
     }
 
@@ -71,13 +61,10 @@ impl Session {
 
     /// Sends a request, and reads what is answered. A refusal is an error.
     pub(super) async fn ask<T: DeserializeOwned>(&self, call: &Call) -> Result<T, DriverError> {
-        let token = self.token(None).await?;
-        let mut answer = self.send(call, &token).await?;
-        if answer.status == 401 {
-            // The token was revoked. Nothing has happened, so the same may be asked with a new one.
-            let token = self.token(Some(&token)).await?;
-            answer = self.send(call, &token).await?;
-        }
+        let deadline = call.changes.map(|since| since + CHANGE_DELAY_MAX);
+        let log_in = || token::issue(&self.http, &self.credentials);
+        let request = |token: &Secret| self.request(call, token);
+        let answer = self.login.send(&self.http, log_in, deadline, request).await?;
         let changes = call.changes.is_some();
         if answer.status >= 300 {
             return Err(refusal::refused(call, &answer));
@@ -88,12 +75,7 @@ impl Session {
         })
     }
 
-    async fn send(&self, call: &Call, token: &Secret) -> Result<Answer, DriverError> {
-        if call.changes.is_some_and(|since| since.elapsed() > LATE) {
-            let message =
-                "the cloud was slow to give what a change needs; it is asked for the change again";
-            return Err(DriverError::new(ErrorKind::Transient, message));
-        }
+    fn request(&self, call: &Call, token: &Secret) -> Result<Request, DriverError> {
         let mut headers = vec![("authorization", format!("Bearer {}", token.reveal()))];
         let body = call.body.as_ref().map(|body| body.to_string().into_bytes()).unwrap_or_default();
         if !body.is_empty() {
@@ -101,7 +83,7 @@ impl Session {
         }
         let url = self.url_of(call)?;
         let (method, changes) = (call.method.clone(), call.changes.is_some());
-        self.http.send(Request { call: call.name, method, url, headers, body, changes }).await
+        Ok(Request { call: call.name, method, url, headers, body, changes })
     }
 
     fn url_of(&self, call: &Call) -> Result<String, DriverError> {
@@ -118,29 +100,6 @@ impl Session {
             let message = "endpoint: this is no URL; leave it out for Google's own";
             DriverError::new(ErrorKind::Permanent, message)
         })
-    }
-
-    /// The token, or a new one if Google has refused it.
-    async fn token(&self, refused: Option<&Arc<Secret>>) -> Login {
-        let mut login = self.login.lock().await;
-        if let Some((until, last)) = &*login {
-            let is_refused =
-                matches!((refused, last), (Some(old), Ok(last)) if Arc::ptr_eq(old, last));
-            if Instant::now() < *until && !is_refused {
-                return last.clone();
-            }
-        }
-        let (lifetime, new) = match token::issue(&self.http, &self.credentials).await {
-            Ok((lifetime, token)) => (lifetime, Ok(Arc::new(token))),
-            Err(error) if error.kind == ErrorKind::Auth => (REFUSED_FOR, Err(error)),
-            // No machine is meant.
-            Err(error) if error.kind == ErrorKind::NotFound => {
-                return Err(DriverError::new(ErrorKind::Transient, error.message));
-            }
-            Err(error) => return Err(error),
-        };
-        *login = Some((Instant::now() + lifetime, new.clone()));
-        new
     }
 
     /// Gives each page of a list to `take`, which returns what names the next one.

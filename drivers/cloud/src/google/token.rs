@@ -25,8 +25,6 @@ const SCOPE: &str = "https://www.googleapis.com/auth/compute";
 const AUDIENCE: &str = "https://oauth2.googleapis.com/token";
 /// The longest time for which Google accepts a statement.
 const STATEMENT_S: u64 = 3600;
-/// A token is renewed so long before it ends.
-const SPARE: Duration = Duration::from_secs(300);
 
 #[derive(Deserialize)]
 struct Issued {
@@ -41,7 +39,7 @@ struct Refusal {
     error_description: String,
 }
 
-/// Asks for a token, and tells how long to use it.
+/// Fetches a token, and returns it with its lifetime.
 pub(super) async fn issue(
     http: &Http,
     credentials: &Credentials,
@@ -66,8 +64,7 @@ pub(super) async fn issue(
     }
     let issued: Issued = serde_json::from_slice(&answer.body)
         .map_err(|error| answer.refusal(false, &[], "", &format!("no token ({error})")))?;
-    let whole = Duration::from_secs(issued.expires_in);
-    Ok((whole - SPARE.min(whole / 2), Secret::new(issued.access_token)))
+    Ok((Duration::from_secs(issued.expires_in), Secret::new(issued.access_token)))
 }
 
 /// Google refuses a key that was deleted with 400, as RFC 6749 wants it.

@@ -118,7 +118,7 @@ impl OpenStack {
 
     /// The project's own image of a disk, the oldest if there are several: anybody may share one that claims to be it.
     async fn image_of(&self, disk: &File) -> Result<Option<Image>, DriverError> {
-        let owner = self.session.token(None).await?.project.clone();
+        let owner = self.session.token().await?.project.clone();
         let path = format!("/images?owner={owner}&{SHA256}={}&sort=created_at:asc", disk.sha256);
         let found: Found = self.session.get("list-images", Service::Image, path).await?;
         Ok(found.images.into_iter().min_by_key(|image| image.status != "active"))

@@ -9,8 +9,8 @@ use serde_json::{Value, json};
 
 use crate::Credentials;
 
-/// A token is renewed so long before its end that whatever was asked with it is done by then.
-const SPARE: Duration = Duration::from_secs(300);
+/// Assumed if Keystone's times cannot be parsed.
+const DEFAULT_LIFETIME: Duration = Duration::from_secs(600);
 
 /// The request for a token. With an unscoped one nothing can be done; Keystone gives it to whoever it knows.
 pub(super) fn request(credentials: &Credentials, is_scoped: bool) -> Value {
@@ -92,12 +92,11 @@ struct Endpoint {
 }
 
 impl Grant {
-    /// How long to use it. Both times are Keystone's, so that it does not matter what time it is here.
+    /// The token's lifetime. Both times are Keystone's, so that it does not matter what time it is here.
     pub(super) fn lifetime(&self) -> Duration {
         let time = |text: &str| text.parse::<Timestamp>().ok();
         let times = time(&self.expires_at).zip(time(&self.issued_at));
-        let whole = times.map(|(end, begin)| end.duration_since(begin).unsigned_abs());
-        whole.map_or(SPARE, |whole| whole - SPARE.min(whole / 2))
+        times.map_or(DEFAULT_LIFETIME, |(end, begin)| end.duration_since(begin).unsigned_abs())
     }
 
     /// The public URL of a service in a region, with its version.
@@ -178,7 +177,7 @@ mod tests {
             ],
         }))
         .unwrap();
-        assert_eq!(grant.lifetime(), Duration::from_secs(3300));
+        assert_eq!(grant.lifetime(), Duration::from_secs(3600));
         for (region, expected) in [
             ("north", Ok("https://nova/v2.1")),
             ("south", Ok("https://south/compute/v2.1")),

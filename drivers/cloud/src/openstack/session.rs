@@ -4,7 +4,6 @@ use std::{sync::Arc, time::Duration};
 
 use drivers::{DriverError, ErrorKind};
 use http::Method;
-use tokio::{sync::Mutex, time::Instant};
 
 use super::{
     answer,
@@ -13,17 +12,12 @@ use super::{
 };
 use crate::{
     Credentials, Kind, Secret,
-    http::{Answer, Http, Request, Upload},
+    http::{Answer, CHANGE_DELAY_MAX, Http, Login, Request, Upload},
 };
 
 /// The version of nova's API that all releases since 2020 have. Since 2.69 a listing says when some of nova's databases cannot
 /// be reached.
 const COMPUTE_VERSION: &str = "compute 2.79";
-/// Refused credentials are not tried again for so long: some clouds lock a user who is refused often.
-const REFUSED_FOR: Duration = Duration::from_secs(60);
-/// How long a change may wait for a token, and for what else has to be known before it. Whoever wants it holds a lease that
-/// may end; the next time all of that is known.
-const LATE: Duration = Duration::from_secs(1);
 
 /// A session, renewed when it has to be.
 pub(super) struct Session {
@@ -32,12 +26,8 @@ pub(super) struct Session {
     /// Keystone's URL, with its version.
     keystone: String,
     region: String,
-    /// What Keystone said last, and until when that counts. Whoever asks again holds it, and the others wait for the answer.
-    login: Mutex<Option<(Instant, Login)>>,
+    login: Login<Token>,
 }
-
-/// What came of asking Keystone for a token.
-type Login = Result<Arc<Token>, DriverError>;
 
 /// What requests are made with.
 pub(super) struct Token {
@@ -63,19 +53,15 @@ impl Session {
             credentials: credentials.clone(),
             keystone: format!("{url}/v3"),
             region: region.to_owned(),
-            login: Mutex::new(None),
+            login: Login::new(),
         })
     }
 
     /// Sends a request to a service. A refusal is an error.
     pub(super) async fn ask(&self, call: &Call) -> Result<Answer, DriverError> {
-        let token = self.token(None).await?;
-        let mut answer = self.send(call, &token).await?;
-        if answer.status == 401 {
-            // The token was revoked. Nothing has happened, so the same may be asked with a new one.
-            let token = self.token(Some(&token)).await?;
-            answer = self.send(call, &token).await?;
-        }
+        let deadline = call.changes.map(|since| since + CHANGE_DELAY_MAX);
+        let request = |token: &Token| call.request(token, "application/json");
+        let answer = self.login.send(&self.http, || self.log_in(), deadline, request).await?;
         if answer.status == 401 {
             let message = "a service of the cloud refuses the token that Keystone has just issued: the clocks of the cloud's own servers may differ; ask its operator";
             return Err(DriverError::new(ErrorKind::Auth, message));
@@ -83,41 +69,15 @@ impl Session {
         answer::accepted(answer, call.changes.is_some())
     }
 
-    async fn send(&self, call: &Call, token: &Token) -> Result<Answer, DriverError> {
-        if call.changes.is_some_and(|since| since.elapsed() > LATE) {
-            let message =
-                "the cloud was slow to give what a change needs; it is asked for the change again";
-            return Err(DriverError::new(ErrorKind::Transient, message));
-        }
-        self.http.send(call.request(token, "application/json")?).await
-    }
-
     /// Sends a file to a service.
     pub(super) async fn upload(&self, call: &Call, file: Upload) -> Result<Answer, DriverError> {
-        let token = self.token(None).await?;
+        let token = self.token().await?;
         self.http.upload(call.request(&token, "application/octet-stream")?, file).await
     }
 
-    /// The token, or a new one if a service has refused it.
-    pub(super) async fn token(
-        &self,
-        refused: Option<&Arc<Token>>,
-    ) -> Result<Arc<Token>, DriverError> {
-        let mut login = self.login.lock().await;
-        if let Some((until, last)) = &*login {
-            let is_refused =
-                matches!((refused, last), (Some(old), Ok(last)) if Arc::ptr_eq(old, last));
-            if Instant::now() < *until && !is_refused {
-                return last.clone();
-            }
-        }
-        let (lifetime, new) = match self.log_in().await {
-            Ok((lifetime, token)) => (lifetime, Ok(Arc::new(token))),
-            Err(error) if error.kind == ErrorKind::Auth => (REFUSED_FOR, Err(error)),
-            Err(error) => return Err(error),
-        };
-        *login = Some((Instant::now() + lifetime, new.clone()));
-        new
+    /// Returns a valid token.
+    pub(super) async fn token(&self) -> Result<Arc<Token>, DriverError> {
+        self.login.token(|| self.log_in()).await
     }
 
     async fn log_in(&self) -> Result<(Duration, Token), DriverError> {
@@ -203,6 +163,7 @@ mod tests {
     use tokio::{
         io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader},
         net::TcpListener,
+        time::Instant,
     };
 
     use super::*;
@@ -284,7 +245,7 @@ mod tests {
 
     #[tokio::test]
     async fn a_change_that_has_waited_is_not_made() {
-        let since = Instant::now().checked_sub(LATE * 2);
+        let since = Instant::now().checked_sub(CHANGE_DELAY_MAX * 2);
         let problem = Some((ErrorKind::Transient, "asked for the change again"));
         check((1, since), vec![(LOGIN, 201)], problem).await;
     }

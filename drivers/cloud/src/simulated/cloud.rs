@@ -123,17 +123,9 @@ impl Cloud for Simulated {
             let breaks = world.fault(Request::Make).is_some();
             let number = world.number();
             let entry = world.add(Machine {
-                id: format!("m-{number:08}"),
-                name: wanted.machine_name(),
-                key: Some(wanted.key),
-                zone: wanted.zone.clone(),
-                machine: wanted.machine.clone(),
-                state: State::Changing,
                 fault: breaks.then(|| Reason::new(Cause::Capacity, "no machine has room for it")),
                 addresses: vec![address(number)],
-                taken_back: false,
-                token: None,
-                disk_mib: 0,
+                ..Machine::requested(wanted, format!("m-{number:08}"))
             });
             entry.is_spot = wanted.spot_max.is_some();
             entry.change(if breaks { State::Broken } else { State::Running })?;

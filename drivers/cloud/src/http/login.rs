@@ -1,0 +1,121 @@
+//! Caches the access token of a cloud, and sends requests with it.
+//!
+//! Each cloud supplies `log_in`: a function that fetches a token and returns it with its lifetime.
+
+use std::{sync::Arc, time::Duration};
+
+use drivers::{DriverError, ErrorKind};
+use tokio::{sync::Mutex, time::Instant};
+
+use super::{Answer, Http, Request};
+
+/// A token is renewed this long before it expires, so that no request outlasts it.
+const RENEWAL_MARGIN: Duration = Duration::from_secs(300);
+/// Refused credentials are not tried again for this long: some clouds lock a user after repeated failures.
+const REFUSED_FOR: Duration = Duration::from_secs(60);
+/// The longest that a change may wait for a token and for other lookups, since the caller's lease may expire. Their
+/// results are cached, so the next attempt is faster.
+pub(crate) const CHANGE_DELAY_MAX: Duration = Duration::from_secs(1);
+
+type Outcome<T> = Result<Arc<T>, DriverError>;
+
+/// The current token of type `T`, or the cloud's refusal to issue one.
+pub(crate) struct Login<T> {
+    /// The last outcome and its expiry. Locked during a login, so concurrent requests share one.
+    cached: Mutex<Option<(Instant, Outcome<T>)>>,
+}
+
+impl<T> Login<T> {
+    pub(crate) fn new() -> Login<T> {
+        Login { cached: Mutex::new(None) }
+    }
+
+    /// Returns the cached token, or logs in.
+    pub(crate) async fn token<F>(&self, log_in: impl Fn() -> F) -> Outcome<T>
+    where
+        F: Future<Output = Result<(Duration, T), DriverError>>,
+    {
+        let mut cached = self.cached.lock().await;
+        if let Some((_, outcome)) = cached.as_ref().filter(|(until, _)| Instant::now() < *until) {
+            return outcome.clone();
+        }
+        let (valid_for, outcome) = match log_in().await {
+            Ok((lifetime, token)) => {
+                (lifetime - RENEWAL_MARGIN.min(lifetime / 2), Ok(Arc::new(token)))
+            }
+            Err(error) if error.kind == ErrorKind::Auth => (REFUSED_FOR, Err(error)),
+            // The caller would conclude that its machine is missing.
+            Err(error) if error.kind == ErrorKind::NotFound => {
+                return Err(DriverError::new(ErrorKind::Transient, error.message));
+            }
+            Err(error) => return Err(error),
+        };
+        *cached = Some((Instant::now() + valid_for, outcome.clone()));
+        outcome
+    }
+
+    /// Sends a request with the token. After a 401 the cloud has changed nothing, so the request is sent once more with a
+    /// new token. A change has a `deadline`, after which it is not sent.
+    pub(crate) async fn send<F>(
+        &self,
+        http: &Http,
+        log_in: impl Fn() -> F,
+        deadline: Option<Instant>,
+        request: impl Fn(&T) -> Result<Request, DriverError>,
+    ) -> Result<Answer, DriverError>
+    where
+        F: Future<Output = Result<(Duration, T), DriverError>>,
+    {
+        let in_time = |token: &T| {
+            if deadline.is_some_and(|deadline| Instant::now() > deadline) {
+                let message = "the cloud was slow to give what a change needs; it is asked for the change again";
+                return Err(DriverError::new(ErrorKind::Transient, message));
+            }
+            request(token)
+        };
+        let token = self.token(&log_in).await?;
+        let answer = http.send(in_time(&token)?).await?;
+        if answer.status != 401 {
+            return Ok(answer);
+        }
+        // Another request may have replaced the token already.
+        let is_refused = |last: &Arc<T>| Arc::ptr_eq(last, &token);
+        self.cached.lock().await.take_if(|(_, last)| last.as_ref().is_ok_and(is_refused));
+        let token = self.token(&log_in).await?;
+        http.send(in_time(&token)?).await
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::cell::Cell;
+
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn tokens_and_refusals_are_cached_and_other_failures_are_not() {
+        use ErrorKind::{Auth, NotFound, Transient};
+        // What a login returns (lifetime, s), what the caller gets, and for how long that is cached, s.
+        for (issued, expected, cached_s) in [
+            (Ok(3600), None, 3300),
+            (Ok(100), None, 50),
+            (Err(Auth), Some(Auth), 60),
+            (Err(Transient), Some(Transient), 0),
+            (Err(NotFound), Some(Transient), 0),
+        ] {
+            let (login, logins) = (Login::new(), Cell::new(0));
+            let log_in = || async {
+                logins.set(logins.get() + 1);
+                let lifetime_s = issued.map_err(|kind| DriverError::new(kind, "refused"))?;
+                Ok((Duration::from_secs(lifetime_s), ()))
+            };
+            for _ in 0..cached_s.max(1) {
+                assert_eq!(login.token(log_in).await.err().map(|error| error.kind), expected);
+                tokio::time::advance(Duration::from_secs(1)).await;
+            }
+            assert_eq!(logins.get(), 1, "{issued:?}");
+            drop(login.token(log_in).await);
+            assert_eq!(logins.get(), 2, "{issued:?}");
+        }
+    }
+}
