@@ -9,6 +9,7 @@ use std::{
 
 use anyhow::{Context, Result, bail, ensure};
 use domain::{id::PoolId, name::Name};
+use rustix::process::{Pid, Signal, kill_process};
 
 use crate::{
     hypervisor::{Hypervisor, LIBVIRT_DRIVER},
@@ -116,6 +117,25 @@ impl DriverHost {
             *driver = lock(&self.command).spawn().context("cannot start the driver again")?;
         }
         self.await_ready()
+    }
+
+    /// Runs `act`, then kills libvirtd as if it had died before it saved what `act` did to its guests. It is started again.
+    ///
+    /// # Errors
+    /// If libvirtd does not run, or its state cannot be read or written.
+    pub async fn kill_libvirtd_unsaved(&self, act: impl Future<Output = ()>) -> Result<()> {
+        let mut saved = Vec::new();
+        for file in std::fs::read_dir(self.hypervisor.directory().join("run/qemu"))? {
+            let path = file?.path();
+            if path.extension().is_some_and(|extension| extension == "xml") {
+                saved.push((std::fs::read(&path)?, path));
+            }
+        }
+        act.await;
+        let daemon = self.hypervisor.daemon().and_then(Pid::from_raw);
+        kill_process(daemon.context("libvirtd does not run")?, Signal::STOP)?;
+        saved.into_iter().try_for_each(|(state, path)| std::fs::write(path, state))?;
+        self.hypervisor.kill_daemon()
     }
 
     /// Where the driver listens.

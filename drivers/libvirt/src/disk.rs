@@ -15,6 +15,7 @@ mod origin;
 pub(crate) mod pool;
 pub(crate) mod qcow2;
 mod relocate;
+pub(crate) mod repair;
 pub(crate) mod snapshot;
 mod space;
 pub(crate) mod storage;

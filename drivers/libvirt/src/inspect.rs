@@ -34,7 +34,7 @@ impl Inner {
     /// The same, and all that is seen.
     pub(crate) fn examine(&self, id: VmId, record: &mut Record) -> Result<Seen, DriverError> {
         // Left so by a process of ours that has died.
-        if matches!(record.held, Some(Held::Still(_) | Held::Crossing(_)))
+        if matches!(record.held, Some(Held::Still(_) | Held::Crossing(_) | Held::Repair(_)))
             && let Err(error) = self.let_go(id, record)
         {
             tracing::warn!(vm = %id, %error, "the guest stands still until its disks are merged or moved");

@@ -20,7 +20,7 @@ use crate::{
     },
     host::Inner,
     libvirt::error::{io, is_missing},
-    record::Record,
+    record::{Held, Record},
 };
 
 impl Inner {
@@ -233,6 +233,10 @@ impl Inner {
     pub(crate) fn resume(&self, id: VmId, fence: Fence, lease: Fence) -> Result<(), DriverError> {
         let mut record = self.records.claim(id, fence)?;
         let domain = self.existing(id)?;
+        // Until a repair is complete, the guest may lack its newest layers.
+        if matches!(record.held, Some(Held::Repair(_))) {
+            self.let_go(id, &mut record)?;
+        }
         let seen = self.examine(id, &mut record)?;
         match seen.observed {
             Observed::Running => Ok(()),

@@ -1,5 +1,6 @@
 //! Access to libvirt: connections, events, errors, jobs, and the state that it reports.
 
+pub(crate) mod block_graph;
 pub(crate) mod block_job;
 pub(crate) mod connections;
 pub(crate) mod error;
@@ -7,4 +8,3 @@ pub(crate) mod event;
 pub(crate) mod job;
 pub(crate) mod live;
 pub(crate) mod observe;
-mod reopen;

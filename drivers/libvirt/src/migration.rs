@@ -186,6 +186,9 @@ impl Inner {
         if record.sending && has_job(&domain).map_err(|error| self.failed(&error))? {
             return Ok(Begun::Elsewhere);
         }
+        if !departure.at_rest {
+            self.repair_layers(vm, &mut record, &domain)?;
+        }
         self.may_leave(&domain)?;
         record.sending = true;
         if let Observed::Stopped(ended) = observed {

@@ -104,6 +104,7 @@ impl Inner {
         // First of all: a layer that has begun on one disk must not be merged before it has on the others, whoever dies.
         self.note_stacks(order, record)?;
         self.records.write(order.vm, record)?;
+        self.repair_layers(order.vm, record, domain)?;
         if !order.disks.may_move() {
             // A move was given up.
             self.stop_mirrors(domain)?;

@@ -14,7 +14,7 @@ use drivers::{DriverError, ErrorKind};
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    disk::{layer::Disk, mirror::Crossing},
+    disk::{layer::Disk, mirror::Crossing, repair::Repair},
     guest::process::Process,
     libvirt::error::io,
 };
@@ -26,7 +26,8 @@ use crate::{
 /// |---|---|
 /// | 1, absent | what the first release has |
 /// | 2 | `blank`, `network`, `changes`, `frozen`, `stacks`, `held`, `foreign` |
-const VERSION: u32 = 2;
+/// | 3 | `Held::Repair` |
+const VERSION: u32 = 3;
 
 /// What must be known of an instance whatever libvirt remembers.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -93,6 +94,8 @@ pub(crate) enum Held {
     Still(PathBuf),
     /// It stands still until it is certain whether it writes to the copy of a disk.
     Crossing(Crossing),
+    /// It is paused until QEMU writes its newest layers again.
+    Repair(Repair),
 }
 
 impl Held {
@@ -101,6 +104,7 @@ impl Held {
         match self {
             Held::Still(_) => true,
             Held::Crossing(crossing) => crossing.goes_on(),
+            Held::Repair(repair) => repair.resumes,
             Held::Frozen => false,
         }
     }
@@ -204,7 +208,9 @@ impl Records {
             || record.frozen > Layer::FIRST
             || record.stacks.is_some()
             || record.held.is_some();
-        let record = Record { version: is_new.then_some(VERSION), ..record.clone() };
+        let is_repair = matches!(record.held, Some(Held::Repair(_)));
+        let version = if is_repair { 3 } else { 2 };
+        let record = Record { version: is_new.then_some(version), ..record.clone() };
         let text = serde_json::to_vec(&record).map_err(|error| {
             DriverError::new(ErrorKind::Permanent, format!("the record of {id}: {error}"))
         })?;

@@ -2,6 +2,7 @@
 
 mod adopt;
 mod relocate;
+mod repair;
 
 use std::{
     collections::BTreeMap,

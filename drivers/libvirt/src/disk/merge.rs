@@ -29,6 +29,7 @@ use crate::{
     guest::process::Process,
     host::Inner,
     libvirt::{
+        block_graph::BlockGraph,
         block_job,
         live::{self, Attached},
         observe,
@@ -67,6 +68,7 @@ impl Inner {
         stacks: &Stacks,
     ) -> Result<Next, DriverError> {
         let domain = self.existing(id)?;
+        self.repair_layers(id, record, &domain)?;
         let attached = live::disks(&domain)?;
         let mut next = Next::Never;
         for disk in &stacks.disks {
@@ -149,6 +151,7 @@ impl Inner {
                 }
                 Held::Frozen => {}
                 Held::Still(file) => self.pivot(record, &domain, &file)?,
+                Held::Repair(repair) => self.finish_repair(&domain, &repair)?,
                 Held::Crossing(crossing) => self.finish_crossing(record, &domain, &crossing)?,
             }
         }
@@ -173,7 +176,8 @@ impl Inner {
         }
         // What QEMU has open says what it writes; libvirt may not know yet.
         let is_open = || record.process.is_some_and(|process| process.has_open(file));
-        let is_written = live::disks(domain)?.iter().any(writes) && is_open();
+        let is_written =
+            live::disks(domain)?.iter().any(writes) && is_open() && !close_if_unused(domain, file)?;
         if !is_written {
             let begun = Instant::now();
             while is_open() && begun.elapsed() < CLOSING {
@@ -195,5 +199,16 @@ impl Inner {
             return Err(in_use(file));
         }
         remove(file)
+    }
+}
+
+/// Closes a layer unless it is QEMU's top one, and returns whether it is closed. If libvirtd dies at the end of a pivot, the
+/// old top stays open and libvirt keeps listing it, although the guest writes to the layer below.
+fn close_if_unused(domain: &Domain, file: &Path) -> Result<bool, DriverError> {
+    let graph = BlockGraph::read(domain)?;
+    match graph.file(file) {
+        Some(open) if open.is_top() => Ok(false),
+        Some(open) => graph.close(open).map(|()| true),
+        None => Ok(true),
     }
 }

@@ -212,6 +212,9 @@ impl Inner {
         }
         self.stop_merging(order.vm)?;
         let guest = if runs { Some(self.existing(order.vm)?) } else { None };
+        if let Some(domain) = &guest {
+            self.repair_layers(order.vm, &mut record, domain)?;
+        }
         Ok(Owner { order, record, guest })
     }
 

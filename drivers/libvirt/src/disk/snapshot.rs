@@ -3,6 +3,8 @@
 //! The files are whole before QEMU is asked, and QEMU takes all of them or none. Of files that it has not taken nothing was
 //! written yet, so the next attempt makes them anew, and a guest that starts with them finds what lies below.
 
+use std::path::PathBuf;
+
 use domain::disk::Layer;
 use drivers::{DriverError, ErrorKind, Order};
 use serde::Serialize;
@@ -13,6 +15,7 @@ use crate::{
     disk::{
         arrange::may_grow,
         freeze::Thawed,
+        in_use::in_use,
         layer::{self, Disk},
         qcow2,
         volume::Source,
@@ -91,7 +94,8 @@ impl Inner {
             let freezing =
                 Freezing { runs, must: order.disks.must_freeze && Some(layer) == newest };
             self.make_files(order, record, domain, *layer, &next)?;
-            let snapshot = self.snapshot(*layer, &attached, &next)?;
+            let files = next.iter().map(|next| (next.target.as_str(), next.disk.file(*layer)));
+            let snapshot = self.snapshot(&attached, &files.collect::<Vec<_>>())?;
             let taken = self.take_files(order, record, domain, (*layer, &snapshot), freezing);
             if taken.is_err() {
                 for Next { disk, top, .. } in &next {
@@ -122,25 +126,33 @@ impl Inner {
         Ok(())
     }
 
-    /// What libvirt is asked for.
-    fn snapshot(
+    /// Builds the XML of a snapshot from the target name and new file of each disk that gets a layer.
+    pub(super) fn snapshot(
         &self,
-        layer: Layer,
         attached: &[Attached],
-        next: &[Next],
+        files: &[(&str, PathBuf)],
     ) -> Result<String, DriverError> {
         let part = |disk: &Attached| -> Result<Part, DriverError> {
-            let next = next.iter().find(|next| next.target == disk.target);
+            let next = files.iter().find(|(target, _)| *target == disk.target);
             Ok(Part {
                 name: disk.target.clone(),
                 kind: if next.is_some() { "external" } else { "no" },
                 driver: next.map(|_| Format { kind: "qcow2" }),
-                source: next.map(|next| self.source(next.disk.file(layer))).transpose()?,
+                source: next.map(|(_, file)| self.source(file.clone())).transpose()?,
             })
         };
         let disk = attached.iter().map(part).collect::<Result<_, _>>()?;
         quick_xml::se::to_string(&Snapshot { disks: Disks { disk } })
             .map_err(|error| DriverError::new(ErrorKind::Permanent, error.to_string()))
+    }
+
+    /// Switches the guest to the existing files that `snapshot` names.
+    pub(super) fn take_snapshot(&self, domain: &Domain, snapshot: &str) -> Result<(), DriverError> {
+        const FLAGS: u32 = sys::VIR_DOMAIN_SNAPSHOT_CREATE_DISK_ONLY
+            | sys::VIR_DOMAIN_SNAPSHOT_CREATE_REUSE_EXT
+            | sys::VIR_DOMAIN_SNAPSHOT_CREATE_ATOMIC
+            | sys::VIR_DOMAIN_SNAPSHOT_CREATE_NO_METADATA;
+        domain.create_snapshot_xml(snapshot, FLAGS).map(drop).map_err(|error| self.failed(&error))
     }
 
     /// Has the guest write to the new files.
@@ -152,14 +164,7 @@ impl Inner {
         (layer, snapshot): (Layer, &str),
         freezing: Freezing,
     ) -> Result<(), DriverError> {
-        const FLAGS: u32 = sys::VIR_DOMAIN_SNAPSHOT_CREATE_DISK_ONLY
-            | sys::VIR_DOMAIN_SNAPSHOT_CREATE_REUSE_EXT
-            | sys::VIR_DOMAIN_SNAPSHOT_CREATE_ATOMIC
-            | sys::VIR_DOMAIN_SNAPSHOT_CREATE_NO_METADATA;
-        let take = || {
-            let taken = domain.create_snapshot_xml(snapshot, FLAGS);
-            taken.map(drop).map_err(|error| self.failed(&error))
-        };
+        let take = || self.take_snapshot(domain, snapshot);
         if !freezing.runs {
             return if freezing.must { Err(not_frozen()) } else { take() };
         }
@@ -196,6 +201,10 @@ impl Inner {
     ) -> Result<(), DriverError> {
         for layer in disk.stack()?.higher_than(top).filter(|layer| is_needless(*layer)) {
             let file = disk.file(layer);
+            // libvirtd may have died after QEMU opened it. The next attempt repairs that.
+            if record.process.is_some_and(|process| process.has_open(&file)) {
+                return Err(in_use(&file));
+            }
             let is_blank = std::fs::File::open(&file).and_then(|file| qcow2::is_blank(&file));
             if !is_blank.map_err(io("a layer of the disk"))? {
                 let message = format!(

@@ -1,10 +1,8 @@
-//! Layers that QEMU has open for writing although its guest only reads them.
+//! QEMU's block graph, read and changed through its monitor where libvirt has no call.
 //!
-//! To merge what a guest writes into the layer below, QEMU opens that for writing, and before 9.1 it leaves it so when the merge
-//! is called off. Its lock then keeps out every other QEMU: that of a clone, and in a pool that of the host to which the guest
-//! migrates. libvirt knows nothing of it and has no call for it.
+//! libvirt gives each file an index N and two nodes: `libvirt-N-storage` for the file, and `libvirt-N-format` above it.
 
-use std::collections::HashMap;
+use std::path::{Path, PathBuf};
 
 use drivers::{DriverError, ErrorKind};
 use serde::{Deserialize, de::DeserializeOwned};
@@ -18,6 +16,7 @@ use crate::libvirt::{error::libvirt, live::Attached};
 struct Node {
     #[serde(rename = "node-name")]
     name: String,
+    file: PathBuf,
     #[serde(rename = "ro")]
     is_read_only: bool,
     cache: Cache,
@@ -36,31 +35,114 @@ struct Answer<T> {
     result: T,
 }
 
-/// Has QEMU open the layer below the written one for reading.
-pub(crate) fn for_reading(domain: &Domain, disk: &Attached) -> Result<(), DriverError> {
-    let [layer, below @ ..] = disk.below.as_slice() else { return Ok(()) };
-    let nodes: Vec<Node> = ask(domain, "query-named-block-nodes", &json!({ "flat": true }))?;
-    let nodes: HashMap<&str, &Node> = nodes.iter().map(|it| (it.name.as_str(), it)).collect();
-    // Raw files have no node for their format with libvirt 10 and later.
-    let name = |index: &u32| {
-        let names = [format!("libvirt-{index}-format"), format!("libvirt-{index}-storage")];
-        names.into_iter().find(|name| nodes.contains_key(name.as_str()))
-    };
-    let Some(name_of_layer) = name(layer) else { return Ok(()) };
-    let node = nodes[name_of_layer.as_str()];
-    if node.is_read_only {
-        return Ok(());
+/// A disk as the guest sees it.
+#[derive(Deserialize)]
+struct Device {
+    /// Its path in QEMU's object tree.
+    qdev: Option<String>,
+    inserted: Option<Node>,
+}
+
+/// A file that QEMU has open.
+pub(crate) struct OpenFile {
+    pub(crate) path: PathBuf,
+    index: u32,
+    /// The device that has this file as its top layer.
+    device: Option<String>,
+}
+
+impl OpenFile {
+    pub(crate) const fn is_top(&self) -> bool {
+        self.device.is_some()
     }
-    let options = json!({
-        "node-name": name_of_layer,
-        "driver": "qcow2",
-        "read-only": true,
-        "discard": "unmap",
-        "cache": { "direct": node.cache.direct, "no-flush": node.cache.no_flush },
-        "file": format!("libvirt-{layer}-storage"),
-        "backing": below.first().and_then(name),
-    });
-    ask::<Value>(domain, "blockdev-reopen", &json!({ "options": [options] })).map(drop)
+}
+
+/// The graph of a running QEMU at one moment.
+pub(crate) struct BlockGraph<'a> {
+    domain: &'a Domain,
+    nodes: Vec<Node>,
+    pub(crate) files: Vec<OpenFile>,
+}
+
+impl BlockGraph<'_> {
+    /// Reads the graph. libvirt marks the domain as tainted, so callers first check that they need it.
+    pub(crate) fn read(domain: &Domain) -> Result<BlockGraph<'_>, DriverError> {
+        let nodes: Vec<Node> = ask(domain, "query-named-block-nodes", &json!({ "flat": true }))?;
+        let devices: Vec<Device> = ask(domain, "query-block", &json!({}))?;
+        let open_file = |node: &Node| {
+            let index = node.name.strip_prefix("libvirt-")?.strip_suffix("-storage")?;
+            let index = index.parse().ok()?;
+            let is_top = |top: &Node| node_names(index).contains(&top.name);
+            let device = devices.iter().find(|it| it.inserted.as_ref().is_some_and(is_top));
+            let device = device.and_then(|device| device.qdev.clone());
+            Some(OpenFile { path: node.file.clone(), index, device })
+        };
+        let files = nodes.iter().filter_map(open_file).collect();
+        Ok(BlockGraph { domain, nodes, files })
+    }
+
+    pub(crate) fn file(&self, path: &Path) -> Option<&OpenFile> {
+        self.files.iter().find(|file| file.path == path)
+    }
+
+    /// Closes a file. QEMU refuses if a device or another layer uses it.
+    pub(crate) fn close(&self, file: &OpenFile) -> Result<(), DriverError> {
+        for node in self.nodes(file.index) {
+            ask::<Value>(self.domain, "blockdev-del", &json!({ "node-name": node.name }))?;
+        }
+        Ok(())
+    }
+
+    /// Moves the device that writes to `from`, if there is one, to the layer that libvirt lists as the top of `disk`.
+    pub(crate) fn switch(&self, from: &OpenFile, disk: &Attached) -> Result<(), DriverError> {
+        let Some(device) = &from.device else { return Ok(()) };
+        let to = self.file(&disk.file).ok_or_else(|| {
+            let message = format!("QEMU does not have {} open", disk.file.display());
+            DriverError::new(ErrorKind::Protocol, message)
+        })?;
+        self.reopen(to.index, disk.below.first(), false)?;
+        let [node, _] = node_names(to.index);
+        let arguments = json!({ "path": device, "property": "drive", "value": node });
+        ask::<Value>(self.domain, "qom-set", &arguments).map(drop)
+    }
+
+    /// The nodes of a file, upper one first. Raw files have no format node with libvirt 10 and later.
+    fn nodes(&self, index: u32) -> impl Iterator<Item = &Node> {
+        let node = |name: String| self.nodes.iter().find(|node| node.name == name);
+        node_names(index).into_iter().filter_map(node)
+    }
+
+    fn reopen(
+        &self,
+        index: u32,
+        backing: Option<&u32>,
+        read_only: bool,
+    ) -> Result<(), DriverError> {
+        let node = self.nodes(index).next().filter(|node| node.is_read_only != read_only);
+        let Some(node) = node else { return Ok(()) };
+        let backing = backing.and_then(|index| self.nodes(*index).next());
+        let options = json!({
+            "node-name": node.name,
+            "driver": "qcow2",
+            "read-only": read_only,
+            "discard": "unmap",
+            "cache": { "direct": node.cache.direct, "no-flush": node.cache.no_flush },
+            "file": format!("libvirt-{index}-storage"),
+            "backing": backing.map(|node| &node.name),
+        });
+        ask::<Value>(self.domain, "blockdev-reopen", &json!({ "options": [options] })).map(drop)
+    }
+}
+
+/// Reopens the layer below the top one read-only. QEMU before 9.1 leaves it writable when a merge of the top layer is
+/// cancelled, and its lock then keeps out the QEMU of a clone or of a migration's target.
+pub(crate) fn reopen_read_only(domain: &Domain, disk: &Attached) -> Result<(), DriverError> {
+    let [layer, below @ ..] = disk.below.as_slice() else { return Ok(()) };
+    BlockGraph::read(domain)?.reopen(*layer, below.first(), true)
+}
+
+fn node_names(index: u32) -> [String; 2] {
+    ["format", "storage"].map(|kind| format!("libvirt-{index}-{kind}"))
 }
 
 fn ask<T: DeserializeOwned>(

@@ -10,7 +10,7 @@ use std::{
 use drivers::{DriverError, ErrorKind};
 use virt::{domain::Domain, error::Error, sys};
 
-use crate::libvirt::{error::libvirt, live, reopen};
+use crate::libvirt::{block_graph, error::libvirt, live};
 
 /// What a merge may read and write, MiB each second: guests use the same disks.
 pub(crate) const MIB_PER_S: u8 = 64;
@@ -128,7 +128,7 @@ pub(crate) fn stop(domain: &Domain, disk: &str) -> Result<(), DriverError> {
     end(domain, disk, false)?;
     let attached = live::disks(domain)?.into_iter().find(|attached| attached.target == disk);
     if let Some(attached) = attached.filter(|_| job.is_active)
-        && let Err(error) = reopen::for_reading(domain, &attached)
+        && let Err(error) = block_graph::reopen_read_only(domain, &attached)
     {
         // Whoever needs the layer elsewhere is told that it is locked.
         tracing::warn!(disk, %error, "QEMU still has a layer open for writing that it only reads");

@@ -18,18 +18,23 @@ use super::Libvirt;
 use crate::{harness::programs, traveller::possible};
 
 /// A guest that writes numbers, and the log that says where its disk is.
-struct Writer {
-    libvirt: Libvirt,
-    order: Order,
+pub(super) struct Writer {
+    pub(super) libvirt: Libvirt,
+    pub(super) order: Order,
     boots: usize,
 }
 
 impl Writer {
     async fn start() -> Writer {
+        Writer::with_disks(1).await
+    }
+
+    /// Starts a guest that writes to the first of its disks.
+    pub(super) async fn with_disks(count: usize) -> Writer {
         let libvirt = Libvirt::of(DriverHost::start(&programs()).unwrap()).await;
         let order = libvirt.order(Fence::new(1, 1));
         let cmdline = "g.noshell=1 g.numbers=1 g.tick=0".to_owned();
-        let disks = vec![Disk { size_mib: 16 }];
+        let disks = vec![Disk { size_mib: 16 }; count];
         let spec = Arc::new(VmSpec { cmdline, disks, ..VmSpec::clone(&order.spec) });
         let mut writer = Writer { libvirt, order: Order { spec, ..order }, boots: 0 };
         writer.libvirt.driver.prepare(&writer.order).await.unwrap();
@@ -47,7 +52,7 @@ impl Writer {
     }
 
     /// The last number that the guest has told with these words.
-    async fn told(&self, words: &str) -> usize {
+    pub(super) async fn told(&self, words: &str) -> usize {
         let (said, _) = self.libvirt.driver.console_log(self.order.vm, 0, 1 << 20).await.unwrap();
         let said = String::from_utf8_lossy(&said).into_owned();
         let told = said.lines().filter_map(|line| line.trim().strip_prefix(words));
@@ -55,7 +60,7 @@ impl Writer {
     }
 
     /// Kills QEMU and starts the guest anew: it finds all that it has told.
-    async fn crash(&mut self) {
+    pub(super) async fn crash(&mut self) {
         let vm = self.order.vm;
         self.libvirt.signal(vm, Signal::KILL);
         self.libvirt.await_instance(vm, |seen| matches!(seen, Observed::Stopped(_))).await;
@@ -97,13 +102,13 @@ impl Writer {
     }
 
     /// Copies the disk until nothing remains, and lets the copy take its place.
-    async fn get_ready(&mut self) {
+    pub(super) async fn get_ready(&mut self) {
         self.until(false, |progress| progress.is_some_and(|it| it.remaining_bytes == 0)).await;
         self.order.disks.may_count = Some(self.files(self.order.disks.copy + 1));
     }
 
     /// The guest goes over to the copy, and the log names it.
-    async fn arrive(&mut self) {
+    pub(super) async fn arrive(&mut self) {
         self.until(true, |progress| progress.is_none()).await;
         let (from, to) = (self.files(self.order.disks.copy), self.files(self.order.disks.copy + 1));
         let (name, id) = to.pool.unzip();

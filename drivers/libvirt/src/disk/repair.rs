@@ -1,0 +1,149 @@
+//! Repairs a snapshot during which libvirtd died.
+//!
+//! libvirt opens the new layers in QEMU, switches the guest to them, and only then saves its state. After a restart it
+//! trusts that state and does not ask QEMU, so QEMU may have *untracked* layers. One that the guest does not write is closed.
+//! If the guest writes one, the snapshot is repeated with the same file:
+//!
+//! ```text
+//!                                    QEMU       libvirt
+//!  1. pause the guest                0 ◄─ 4     0
+//!  2. switch QEMU to 0, close 4      0          0          the guest must not run: 4 has its newest data
+//!  3. snapshot onto the existing 4   0 ◄─ 4     0 ◄─ 4
+//!  4. resume the guest
+//! ```
+//!
+//! No file changes. The snapshot keeps its moment, and a guest that is started after a crash at any step has all its data.
+
+use std::path::{Path, PathBuf};
+
+use domain::id::VmId;
+use drivers::{DriverError, ErrorKind};
+use serde::{Deserialize, Serialize};
+use virt::domain::Domain;
+
+use crate::{
+    disk::{
+        layer::{self, Disk},
+        snapshot::written,
+    },
+    host::Inner,
+    libvirt::{
+        block_graph::{BlockGraph, OpenFile},
+        live::{self, Attached},
+        observe,
+    },
+    record::{Held, Record},
+};
+
+/// A repair in progress.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct Repair {
+    /// The untracked layers that the guest wrote.
+    files: Vec<PathBuf>,
+    /// False if the guest was paused before.
+    pub(crate) resumes: bool,
+}
+
+impl Inner {
+    /// Makes libvirt and QEMU agree on the layers of an active guest. Must precede whatever acts on libvirt's list of them.
+    pub(crate) fn repair_layers(
+        &self,
+        vm: VmId,
+        record: &mut Record,
+        domain: &Domain,
+    ) -> Result<(), DriverError> {
+        // libvirt knows an adopted guest's disks by their old names, beside which there are no layers.
+        if !record.runs_as_adopted() && !has_higher_layers(&live::disks(domain)?)? {
+            return Ok(());
+        }
+        self.let_go(vm, record)?;
+        let files = close_unused_layers(domain)?;
+        if files.is_empty() {
+            return Ok(());
+        }
+        // A guest that is still frozen must keep that entry in its record.
+        if record.held.is_none() {
+            tracing::warn!(%vm, ?files, "libvirt has lost track of a snapshot; repeating it");
+            let resumes = !observe::is_still(domain).map_err(|error| self.failed(&error))?;
+            record.held = Some(Held::Repair(Repair { files, resumes }));
+            self.records.write(vm, record)?;
+            self.chores.add(vm);
+            self.let_go(vm, record)?;
+        }
+        if close_unused_layers(domain)?.is_empty() {
+            return Ok(());
+        }
+        let message =
+            "libvirt has lost track of a snapshot of the VM; if this lasts, stop and start the VM";
+        Err(DriverError::new(ErrorKind::Transient, message))
+    }
+
+    /// Continues a repair from any step. Whether or not it succeeds, the guest resumes only if QEMU writes its newest layers.
+    pub(crate) fn finish_repair(
+        &self,
+        domain: &Domain,
+        repair: &Repair,
+    ) -> Result<(), DriverError> {
+        let failed = |error| self.failed(&error);
+        if !observe::is_still(domain).map_err(failed)? {
+            domain.suspend().map_err(failed)?;
+        }
+        if let Err(error) = self.repeat_snapshot(domain, &repair.files) {
+            tracing::warn!(%error, "cannot repeat the snapshot");
+        }
+        let graph = BlockGraph::read(domain)?;
+        if !repair.files.iter().all(|file| graph.file(file).is_some_and(OpenFile::is_top)) {
+            let message = "the guest is paused until libvirt has repeated a snapshot; if this lasts, kill and start the VM";
+            return Err(DriverError::new(ErrorKind::Transient, message));
+        }
+        if repair.resumes {
+            domain.resume().map_err(failed)?;
+        }
+        Ok(())
+    }
+
+    fn repeat_snapshot(&self, domain: &Domain, files: &[PathBuf]) -> Result<(), DriverError> {
+        let (attached, graph) = (live::disks(domain)?, BlockGraph::read(domain)?);
+        let mut layers = Vec::new();
+        for file in files {
+            let Some(disk) = disk_below(&attached, file) else { continue };
+            if let Some(open) = graph.file(file) {
+                graph.switch(open, disk)?;
+                graph.close(open)?;
+            }
+            layers.push((disk.target.as_str(), file.clone()));
+        }
+        if layers.is_empty() {
+            return Ok(());
+        }
+        self.take_snapshot(domain, &self.snapshot(&attached, &layers)?)
+    }
+}
+
+/// Whether any disk has a file for a higher layer than the one that libvirt lists.
+fn has_higher_layers(attached: &[Attached]) -> Result<bool, DriverError> {
+    for disk in attached.iter().filter(|disk| disk.file.extension() == Some("qcow2".as_ref())) {
+        let (first, top) = layer::of(&disk.file);
+        if Disk::own(first).stack()?.top() > Some(top) {
+            return Ok(true);
+        }
+    }
+    Ok(false)
+}
+
+/// Closes the untracked layers that the guest does not write, and returns the others.
+fn close_unused_layers(domain: &Domain) -> Result<Vec<PathBuf>, DriverError> {
+    let (attached, graph) = (live::disks(domain)?, BlockGraph::read(domain)?);
+    let untracked = graph.files.iter().filter(|file| disk_below(&attached, &file.path).is_some());
+    let (used, unused): (Vec<_>, Vec<_>) = untracked.partition(|file| file.is_top());
+    unused.into_iter().try_for_each(|file| graph.close(file))?;
+    Ok(used.into_iter().map(|file| file.path.clone()).collect())
+}
+
+/// Finds the disk of which `file` is a higher layer than the one that libvirt lists.
+fn disk_below<'a>(attached: &'a [Attached], file: &Path) -> Option<&'a Attached> {
+    let (first, layer) = layer::of(file);
+    let (top, target) = written(attached, &Disk::own(first))?;
+    attached.iter().find(|disk| disk.target == target && layer > top)
+}

@@ -1,0 +1,184 @@
+//! libvirtd dies in the middle of a snapshot or a merge, and QEMU is left with other layers than libvirt lists. The guest
+//! loses no flushed write.
+
+use std::{
+    path::{Path, PathBuf},
+    process::Command,
+    time::{Duration, Instant},
+};
+
+use domain::{Revision, instance::Observed, vm::Layer};
+use drivers::{Driver, conformance::Fixture};
+use serde_json::{Value, json};
+
+use super::relocate::Writer;
+use crate::traveller::possible;
+
+fn layer(entry: u64) -> Layer {
+    Layer::begun(Revision::from_u64(entry))
+}
+
+impl Writer {
+    /// Keeps the snapshots of these entries. Retries as a node does, but not after a permanent error.
+    async fn keep(&self, entries: &[u64]) {
+        let (mut order, begun) = (self.order.clone(), Instant::now());
+        order.disks.kept = entries.iter().copied().map(layer).collect();
+        let reconfigure = async || self.libvirt.driver.reconfiguring()?.reconfigure(&order).await;
+        while let Err(error) = reconfigure().await {
+            let is_permanent = error.kind == drivers::ErrorKind::Permanent;
+            assert!(!is_permanent && begun.elapsed() < self.libvirt.patience(), "{error}");
+            tokio::time::sleep(Duration::from_millis(200)).await;
+        }
+    }
+
+    /// Waits until the guest has flushed more numbers.
+    async fn writes(&self) {
+        let before = self.told("numbers written ").await;
+        self.libvirt.await_said(self.order.vm, &format!("numbers written {}", before + 3), 1).await;
+    }
+
+    /// The file of the first disk's layer that begins with this entry.
+    fn file(&self, entry: u64) -> PathBuf {
+        let directory = self.libvirt.host.state().join("bodies").join(self.order.vm.to_string());
+        directory.join(format!("disk-0.{}.qcow2", layer(entry).as_u64()))
+    }
+
+    /// Creates an empty layer that the driver does not know.
+    fn create_layer(&self, entry: u64, below: &Path) -> PathBuf {
+        let mut create = Command::new("qemu-img");
+        create.args(["create", "-q", "-f", "qcow2", "-u", "-F", "qcow2", "-b"]);
+        create.arg(below.file_name().unwrap()).arg(self.file(entry)).arg("16M");
+        assert!(create.status().unwrap().success());
+        self.file(entry)
+    }
+
+    fn virsh(&self, command: &str, arguments: &[&str]) -> String {
+        let vm = self.order.vm.to_string();
+        self.libvirt.host.virsh(&[&[command, &vm], arguments].concat()).unwrap()
+    }
+
+    /// Sends a command to QEMU, of which libvirt notices nothing.
+    fn qemu(&self, command: &str, arguments: &Value) -> Value {
+        let command = json!({ "execute": command, "arguments": arguments }).to_string();
+        let response = self.virsh("qemu-monitor-command", &[&command]);
+        let result = serde_json::from_str::<Value>(&response).unwrap()["return"].take();
+        assert!(!result.is_null(), "{command}: {response}");
+        result
+    }
+
+    /// Waits until QEMU's only job has this status; `Null`: until it has none.
+    async fn await_job(&self, status: Value) {
+        let begun = Instant::now();
+        while self.qemu("query-jobs", &json!({}))[0]["status"] != status {
+            assert!(begun.elapsed() < self.libvirt.patience(), "the job is not {status}");
+            tokio::time::sleep(Duration::from_millis(50)).await;
+        }
+    }
+
+    /// Edits the record as if a driver had died while it held the guest.
+    fn hold(&self, held: Value) {
+        let path = self.libvirt.host.record(&self.order.vm.to_string());
+        let mut record: Value = serde_json::from_slice(&std::fs::read(&path).unwrap()).unwrap();
+        record["held"] = held;
+        std::fs::write(path, record.to_string()).unwrap();
+        self.libvirt.host.restart_driver().unwrap();
+    }
+
+    /// Takes a snapshot that libvirt forgets.
+    async fn lose_snapshot(&self, entries: &[u64]) {
+        self.libvirt.host.kill_libvirtd_unsaved(self.keep(entries)).await.unwrap();
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn snapshots_that_libvirt_forgot_are_repeated() {
+    if !possible("snapshots during which libvirtd dies") {
+        return;
+    }
+    let mut writer = Writer::with_disks(2).await;
+    let (vm, fence) = (writer.order.vm, writer.order.fence);
+    let below = writer.file(5).with_file_name("disk-0.qcow2");
+    writer.lose_snapshot(&[5]).await;
+    let kept = std::fs::read(&below).unwrap();
+    writer.writes().await;
+    writer.keep(&[5, 6]).await;
+    writer.writes().await;
+    assert!(std::fs::read(&below).unwrap() == kept, "the snapshot has changed");
+
+    // A paused guest stays paused.
+    writer.libvirt.driver.pausing().unwrap().pause(vm, fence).await.unwrap();
+    writer.lose_snapshot(&[5, 6, 7]).await;
+    writer.keep(&[5, 6, 7]).await;
+    assert!(writer.virsh("domblklist", &[]).contains(writer.file(7).to_str().unwrap()));
+    assert_eq!(writer.libvirt.driver.observe(vm).await.unwrap().observed, Observed::Paused);
+    writer.virsh("resume", &[]);
+
+    // A snapshot that was given up is merged like the others.
+    writer.lose_snapshot(&[5, 6, 7, 8]).await;
+    writer.writes().await;
+    writer.keep(&[]).await;
+    writer.libvirt.await_layers(vm, 2).await;
+    writer.writes().await;
+    writer.crash().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn disks_move_to_a_pool_after_libvirt_forgot_a_snapshot() {
+    if !possible("moves after libvirtd died") {
+        return;
+    }
+    let mut writer = Writer::with_disks(1).await;
+    writer.lose_snapshot(&[5]).await;
+    writer.order.disks.kept = vec![layer(5)];
+    writer.get_ready().await;
+    writer.arrive().await;
+    writer.lose_snapshot(&[5, 6]).await;
+    writer.writes().await;
+    writer.keep(&[5, 6, 7]).await;
+    writer.writes().await;
+    writer.crash().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn interrupted_snapshots_and_repairs_are_completed() {
+    if !possible("snapshots that were interrupted") {
+        return;
+    }
+    let mut writer = Writer::with_disks(1).await;
+    // libvirtd died when QEMU had opened the new layer, before the guest was switched to it.
+    let file = writer.create_layer(5, &writer.file(5).with_file_name("disk-0.qcow2"));
+    let node = "libvirt-90-storage";
+    let options =
+        json!({ "node-name": node, "driver": "file", "filename": file, "read-only": true });
+    writer.qemu("blockdev-add", &options);
+    writer.keep(&[5]).await;
+    writer.writes().await;
+
+    // The driver died during a repair, when QEMU had closed the newest layer.
+    writer.virsh("suspend", &[]);
+    let file = writer.create_layer(6, &file);
+    writer.hold(json!({ "Repair": { "files": [file], "resumes": true } }));
+    writer.writes().await;
+    assert!(writer.virsh("domblklist", &[]).contains(file.to_str().unwrap()));
+    writer.crash().await;
+}
+
+/// If the old top layer stayed, the next start would find old data in it.
+#[tokio::test(flavor = "multi_thread")]
+async fn merges_that_libvirt_forgot_lose_no_write() {
+    if !possible("merges during which libvirtd dies") {
+        return;
+    }
+    let mut writer = Writer::with_disks(1).await;
+    writer.keep(&[5]).await;
+    writer.writes().await;
+    let top = writer.qemu("query-block", &json!({}))[0]["inserted"]["node-name"].take();
+    writer.qemu("block-commit", &json!({ "job-id": "merge", "device": top }));
+    writer.await_job(json!("ready")).await;
+    writer.virsh("suspend", &[]);
+    writer.qemu("job-complete", &json!({ "id": "merge" }));
+    writer.await_job(Value::Null).await;
+    writer.hold(json!({ "Still": writer.file(5) }));
+    writer.writes().await;
+    writer.crash().await;
+}
