@@ -25,8 +25,8 @@ use raft_store::Store;
 use tokio::{sync::Semaphore, task::JoinSet, time::Instant};
 
 use crate::{
-    host::{LocalHost, within},
-    lease_renewal,
+    context::LocalHost,
+    host::{guarding, within},
 };
 
 /// Why a node stops.
@@ -58,7 +58,7 @@ const PAUSE: Duration = Duration::from_secs(1);
 
 /// Takes leave, after the node's staff has ended: nobody else may renew a lease or act on a guest here meanwhile.
 pub async fn leave(store: &Store, hosts: &[Arc<LocalHost>], why: Leave) {
-    let held = lease_renewal::held(store, hosts);
+    let held = guarding::renewable(store, hosts);
     for rows in held.chunks(limit::BATCH_MAX) {
         announce(store, rows, why).await;
     }

@@ -24,38 +24,29 @@ mod zone;
 
 use std::{
     collections::{BTreeMap, BTreeSet},
-    path::PathBuf,
-    sync::{
-        Arc, Mutex, PoisonError,
-        atomic::{AtomicU64, Ordering},
-    },
+    sync::Arc,
     time::Duration,
 };
 
 use domain::{
     Revision, State,
-    host::Capacity,
-    id::{BootId, HostId, InstanceId, OperationId, VmId},
+    id::{InstanceId, OperationId, VmId},
     instance::{Action, Instance},
-    name::Name,
     provider::Provider,
 };
-use drivers::{Driver, Guard};
-use guard::since_boot;
 use ractor::{Actor, ActorCell, ActorId, ActorProcessingErr, ActorRef, SupervisionEvent};
 use raft_store::Consistency;
 use telemetry::Present;
 use tokio::{sync::watch, time::Instant};
 
 use crate::{
+    context::{LocalHost, NodeContext},
     injected_panic,
     metrics::{self, Wake},
     reporter::Reporter,
-    root::StaffOptions,
-    supervision::ended,
+    supervision::{self, ended},
 };
 use claim::Claim;
-pub use guarding::FormerGuard;
 pub(crate) use instance::within;
 use instance::{InstanceActor, Task, Tools};
 use probe::{ProbeActor, Question};
@@ -63,60 +54,6 @@ use shutdown_grace::ShutdownGrace;
 use timed_waits::TimedWaits;
 use volumes::VolumeErrands;
 use work_queue::WorkQueue;
-
-/// A host this node drives.
-pub struct LocalHost {
-    /// Its identity, kept on the host.
-    pub id: HostId,
-    /// Its name.
-    pub name: Name,
-    /// The present boot.
-    pub boot: BootId,
-    /// What is kept back for the machine itself.
-    pub reserved: Capacity,
-    /// What of the whole machine is given out.
-    pub offered: Box<dyn Fn(Capacity) -> Capacity + Send + Sync>,
-    /// Its driver.
-    pub driver: Arc<dyn Driver>,
-    /// What ends its guests when its lease runs out, if something does.
-    pub guard: Option<Arc<dyn Guard>>,
-    /// Where its driver must say that it asks the guard, if the guard is a process of its own.
-    pub guard_socket: Option<PathBuf>,
-    /// When its guests will be ended, since the machine booted, nanoseconds; 0 while it is not known.
-    pub held_until_ns: AtomicU64,
-    /// Why this node does not drive it, and since when, while that is so.
-    pub refusal: Mutex<Option<(Instant, String)>>,
-    /// The guard that it had before, if that is to hear of it.
-    pub former_guard: Option<FormerGuard>,
-}
-
-impl LocalHost {
-    /// This node drives it, or does not for this reason.
-    pub(crate) fn note_refusal(&self, why: Option<String>) {
-        let mut refusal = self.refusal.lock().unwrap_or_else(PoisonError::into_inner);
-        let since = refusal.as_ref().map_or_else(Instant::now, |(since, _)| *since);
-        *refusal = why.map(|why| (since, why));
-    }
-
-    /// Why this node has not driven it for at least so long.
-    #[must_use]
-    pub fn refused_for(&self, least: Duration) -> Option<String> {
-        let refusal = self.refusal.lock().unwrap_or_else(PoisonError::into_inner);
-        refusal.as_ref().filter(|(since, _)| since.elapsed() >= least).map(|(_, why)| why.clone())
-    }
-
-    pub(crate) fn note_held(&self, until: Option<Duration>) {
-        let until_ns = until.map_or(0, |until| u64::try_from(until.as_nanos()).unwrap_or(u64::MAX));
-        self.held_until_ns.store(until_ns, Ordering::Relaxed);
-    }
-
-    /// How long its guests may still execute if its lease is not renewed, when its guard ends them then.
-    #[must_use]
-    pub fn held_for(&self) -> Option<Duration> {
-        let until_ns = self.held_until_ns.load(Ordering::Relaxed);
-        (until_ns > 0).then(|| Duration::from_nanos(until_ns).saturating_sub(since_boot()))
-    }
-}
 
 /// Between two looks at what tells nobody when it is over.
 const INTERVAL: Duration = Duration::from_millis(500);
@@ -179,7 +116,7 @@ pub(crate) struct HostState {
 impl HostActor {
     /// Starts with a host. If that is a zone, `provider` is the row that its driver was made for.
     pub(crate) async fn start(
-        options: Arc<StaffOptions>,
+        context: Arc<NodeContext>,
         host: Arc<LocalHost>,
         provider: Option<Arc<Provider>>,
         reporter: Reporter,
@@ -187,13 +124,13 @@ impl HostActor {
         supervisor: ActorCell,
     ) -> Result<ActorCell, String> {
         let changes = host.driver.changes();
-        let (store, images) = (options.store.clone(), options.images.clone());
-        let refusals = options.zones.refusals.clone();
+        let (store, images) = (context.store.clone(), context.images.clone());
+        let refusals = context.zones.refusals.clone();
         let state = HostState {
             tools: Tools { store, host, reporter, images, provider, refusals },
             changes,
             stops,
-            parallel: options.parallel,
+            parallel: context.parallel,
             seen: None,
             due: BTreeSet::new(),
             waits: TimedWaits::default(),
@@ -213,14 +150,7 @@ impl HostActor {
             claim: Claim::default(),
             regrant: None,
         };
-        let spawned = Actor::spawn_linked(
-            None,
-            HostActor { _present: metrics::at_work(NAME) },
-            state,
-            supervisor,
-        )
-        .await;
-        spawned.map(|(actor, _)| actor.get_cell()).map_err(|error| error.to_string())
+        supervision::spawn(HostActor { _present: metrics::at_work(NAME) }, state, supervisor).await
     }
 }
 

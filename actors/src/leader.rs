@@ -1,32 +1,25 @@
-//! What only the leading node does: time goes on, VMs get hosts, members get votes, silent hosts lose
-//! their power. Everything it
-//! needs is in the state, so the next leader's actor takes over where this one was.
+//! The leader's duties that must never wait for a task: it advances lease time, changes the membership, fences hosts and
+//! places VMs. Its inputs are in the state, so the next leader continues where this one stopped.
 
-mod alerts;
-mod canary;
 mod fencing;
 pub mod membership;
 mod place;
-mod protocol;
 
 use std::{sync::Arc, time::Duration};
 
 use domain::{cluster::ClusterCommand, envelope::Command};
 use ractor::{Actor, ActorCell, ActorProcessingErr, ActorRef};
-use raft_store::{Store, until_turn};
+use raft_store::{Consistency, Store, until_turn};
 use telemetry::Present;
 use tokio::time::Instant;
 
-pub use alerts::{Receiver, ReceiverKind};
-pub use fencing::FencingAgent;
-
 use crate::{
-    health::wall_ms,
+    context::{NodeContext, wall_ms},
     injected_panic,
     metrics::{self, Wake},
-    root::StaffOptions,
+    periodic::Ticks,
+    supervision,
 };
-use alerts::Tellers;
 use fencing::Fencers;
 use membership::Observer;
 use place::Placer;
@@ -41,49 +34,44 @@ pub(crate) struct Leader {
 }
 
 pub(crate) struct LeaderState {
-    store: Store,
+    context: Arc<NodeContext>,
+    ticks: Ticks,
+    duties: Duties,
+    next_beat: Instant,
+}
+
+/// State that is dropped when this node stops leading.
+#[derive(Default)]
+struct Duties {
     observer: Observer,
     fencers: Fencers,
-    tellers: Tellers,
     placer: Placer,
-    next_beat: Instant,
 }
 
 impl Leader {
     pub(crate) async fn start(
-        options: Arc<StaffOptions>,
+        context: Arc<NodeContext>,
+        ticks: Ticks,
         supervisor: ActorCell,
     ) -> Result<ActorCell, String> {
-        let spawned = Actor::spawn_linked(
-            None,
-            Leader { _present: metrics::at_work(NAME) },
-            options,
-            supervisor,
-        )
-        .await;
-        spawned.map(|(actor, _)| actor.get_cell()).map_err(|error| error.to_string())
+        let state =
+            LeaderState { context, ticks, duties: Duties::default(), next_beat: Instant::now() };
+        supervision::spawn(Leader { _present: metrics::at_work(NAME) }, state, supervisor).await
     }
 }
 
 impl Actor for Leader {
     type Msg = Wake;
     type State = LeaderState;
-    type Arguments = Arc<StaffOptions>;
+    type Arguments = LeaderState;
 
     async fn pre_start(
         &self,
         me: ActorRef<Wake>,
-        options: Arc<StaffOptions>,
+        state: LeaderState,
     ) -> Result<LeaderState, ActorProcessingErr> {
         me.cast(Wake::now())?;
-        Ok(LeaderState {
-            store: options.store.clone(),
-            observer: Observer::default(),
-            fencers: Fencers::new(&options),
-            tellers: Tellers::new(&options),
-            placer: Placer::default(),
-            next_beat: Instant::now(),
-        })
+        Ok(state)
     }
 
     /// One round for each message; the next message comes from here.
@@ -91,52 +79,46 @@ impl Actor for Leader {
         &self,
         me: ActorRef<Wake>,
         wake: Wake,
-        state: &mut LeaderState,
+        LeaderState { context, ticks, duties, next_beat }: &mut LeaderState,
     ) -> Result<(), ActorProcessingErr> {
         wake.taken(NAME);
         let begun = Instant::now();
         injected_panic::may_panic();
-        let mut views = state.store.views();
+        let store = &context.store;
+        let mut views = store.views();
         let seen = views.borrow().happened();
         let mut wake = begun + INTERVAL;
-        if state.store.status().leads {
-            let beats = begun >= state.next_beat;
+        if store.status().leads {
+            let beats = begun >= *next_beat;
             if beats {
-                state.next_beat = begun + until_turn(INTERVAL, wall_ms());
-                let leads = tick(&state.store).await;
-                state.observer.act(&state.store).await;
-                state.fencers.act(&state.store);
-                // One that was cut off knows what was, and others tell what is.
-                if leads {
-                    protocol::act(&state.store).await;
-                    state.tellers.act(&state.store).await;
-                    canary::act(&state.store).await;
+                *next_beat = begun + until_turn(INTERVAL, wall_ms());
+                if let Some(term) = tick(store).await {
+                    ticks.send_replace(Some(term));
                 }
+                duties.observer.act(store).await;
+                duties.fencers.act(context);
             }
-            let again = state.placer.act(&state.store, beats).await;
-            wake = again.map_or(state.next_beat, |again| again.min(state.next_beat));
+            let again = duties.placer.act(store, beats).await;
+            wake = again.map_or(*next_beat, |again| again.min(*next_beat));
         } else {
-            state.observer = Observer::default();
-            state.fencers.rest();
-            state.tellers.rest();
-            state.placer = Placer::default();
+            ticks.send_if_modified(|term| term.take().is_some());
+            *duties = Duties::default();
         }
         // What happens wakes it, another leader too; else the clock does.
         let news = views.wait_for(|view| view.happened() != seen);
         let _ = tokio::time::timeout_at(wake, news).await;
-        tokio::time::sleep_until(begun + state.placer.pause()).await;
+        tokio::time::sleep_until(begun + duties.placer.pause()).await;
         me.cast(Wake::now())?;
         Ok(())
     }
 }
 
-/// The answer is whether time goes on: a majority follows.
-async fn tick(store: &Store) -> bool {
+/// Advances lease time. Returns the term if this node, as the leader, has committed and applied the tick.
+async fn tick(store: &Store) -> Option<u64> {
     let mark = store.view().state.mark;
-    let tick = Command::Cluster(ClusterCommand::Tick(mark));
-    let ticked = store.propose_as_node(tick).await;
-    if let Err(error) = &ticked {
-        tracing::debug!(%error, "time stands still");
-    }
-    ticked.is_ok()
+    let ticked = store.propose_as_node(Command::Cluster(ClusterCommand::Tick(mark))).await;
+    let outcome = ticked.inspect_err(|error| tracing::debug!(%error, "time stands still")).ok()?;
+    // A node that has just lost the leadership forwards its tick to the new leader.
+    let applied = store.read(Consistency::AtLeast(outcome.revision)).await.ok()?.at?;
+    (applied.node == store.node()).then_some(applied.term)
 }

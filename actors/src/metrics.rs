@@ -6,7 +6,7 @@ use telemetry::{Counter, Described, Histogram, Label, Level, Present, SECONDS};
 
 const ACTOR: Label = Label {
     name: "actor",
-    values: "`leader`, `beat`, `health`, `keeper`, `reporter`, `chronicle`, `zones`, `offers`, `host`, `instance`, `probe`",
+    values: "`leader`, `reporter`, `chronicle`, `zones`, `host`, `instance`, `probe`, or a [periodic task](#periodic-tasks)",
 };
 const PROVIDERS: [Label; 2] = [
     Label {

@@ -1,23 +1,17 @@
 //! What VMs and hosts use, as their own node keeps it.
 
-mod measuring;
-
-pub(crate) use measuring::Measuring;
-
 use std::{
     collections::BTreeMap,
     io,
     ops::Bound,
     path::{Path, PathBuf},
     sync::{Mutex, MutexGuard, PoisonError},
+    time::UNIX_EPOCH,
 };
 
 use domain::id::{HostId, VmId};
 
-use crate::{
-    health::wall_ms,
-    series::{self, Sample, Series, Step},
-};
+use crate::series::{self, Sample, Series, Step};
 
 /// What a series is of.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -45,7 +39,7 @@ const WAITING_MAX: usize = 360;
 
 /// What a node has measured of its hosts and their VMs.
 pub struct Monitor {
-    directory: PathBuf,
+    pub(crate) directory: PathBuf,
     memory: Mutex<Memory>,
 }
 
@@ -91,7 +85,7 @@ impl Monitor {
     #[must_use]
     pub fn newest(&self) -> BTreeMap<Measured, (u64, Sample)> {
         const OLD_S: u64 = 30;
-        let now_s = wall_ms() / 1_000;
+        let now_s = UNIX_EPOCH.elapsed().unwrap_or_default().as_secs();
         let memory = self.memory();
         let fresh = memory.newest.iter().filter(|(_, (at_s, _))| at_s + OLD_S >= now_s);
         fresh.map(|(of, newest)| (*of, *newest)).collect()
@@ -133,7 +127,7 @@ impl Monitor {
     }
 
     /// Writes the next files, and says how many were written.
-    fn write_some(&self) -> usize {
+    pub(crate) fn write_some(&self) -> usize {
         let next: Vec<_> = {
             let mut memory = self.memory();
             let after = match memory.turn {
@@ -174,7 +168,7 @@ impl Monitor {
         written
     }
 
-    fn note(&self, at_s: u64, samples: BTreeMap<Measured, Sample>) {
+    pub(crate) fn note(&self, at_s: u64, samples: BTreeMap<Measured, Sample>) {
         let mut memory = self.memory();
         for (of, sample) in &samples {
             let waiting = memory.waiting.entry(*of).or_default();

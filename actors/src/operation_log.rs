@@ -18,7 +18,7 @@ use telemetry::{Present, trace::Span};
 
 use crate::{
     metrics::{self, Wake},
-    root::StaffOptions,
+    supervision,
 };
 
 pub(crate) const NAME: &str = "chronicle";
@@ -30,13 +30,9 @@ pub(crate) struct OperationLog {
 }
 
 impl OperationLog {
-    pub(crate) async fn start(
-        options: Arc<StaffOptions>,
-        supervisor: ActorCell,
-    ) -> Result<ActorCell, String> {
-        let me = OperationLog { _present: metrics::at_work(NAME) };
-        let spawned = Actor::spawn_linked(None, me, options.store.clone(), supervisor).await;
-        spawned.map(|(actor, _)| actor.get_cell()).map_err(|error| error.to_string())
+    pub(crate) async fn start(store: Store, supervisor: ActorCell) -> Result<ActorCell, String> {
+        supervision::spawn(OperationLog { _present: metrics::at_work(NAME) }, store, supervisor)
+            .await
     }
 }
 

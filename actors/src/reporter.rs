@@ -20,6 +20,7 @@ use tokio::{
 use crate::{
     injected_panic,
     metrics::{self, Wake},
+    supervision,
 };
 
 /// Reports that may wait; who reports more waits too.
@@ -54,14 +55,8 @@ impl Reporter {
     }
 
     pub(crate) async fn start(self, supervisor: ActorCell) -> Result<ActorCell, String> {
-        let spawned = Actor::spawn_linked(
-            None,
-            ReportingActor { _present: metrics::at_work(NAME) },
-            self,
-            supervisor,
-        )
-        .await;
-        spawned.map(|(actor, _)| actor.get_cell()).map_err(|error| error.to_string())
+        supervision::spawn(ReportingActor { _present: metrics::at_work(NAME) }, self, supervisor)
+            .await
     }
 }
 

@@ -1,291 +1,207 @@
-//! The root of the supervision tree.
+//! The root of the supervision tree. It starts the actors and tasks, and restarts those that fail.
 
-use std::{collections::BTreeMap, sync::Arc, time::Duration};
+use std::{sync::Arc, time::Duration};
 
-use futures_util::future;
+use futures_util::future::{self, BoxFuture};
 use ractor::{Actor, ActorCell, ActorProcessingErr, ActorRef, RpcReplyPort, SupervisionEvent};
-use raft_store::Store;
 use tokio::sync::watch;
 
 use crate::{
-    address::Finder,
-    files::ImageFiles,
-    health::Health,
-    host::{self, HostActor, LocalHost},
-    image_replicas::ImageReplicas,
-    leader::{self, FencingAgent, Leader, Receiver},
-    lease_renewal::LeaseRenewal,
+    context::NodeContext,
+    host::{self, HostActor},
+    leader::{self, Leader},
     metrics,
-    monitor::{Measuring, Monitor},
-    offers::OfferReader,
     operation_log::{self, OperationLog},
+    periodic::{Task, Ticks},
     reporter::{self, Reporter},
-    routine::{Routine, Turn},
     supervision::{Failures, ended},
-    zones::{self, Clouds, ZoneKeeper, Zones},
+    tasks::TASKS,
+    zones::{self, ZoneSupervisor},
 };
 
-/// What a node's staff works with.
-#[derive(Clone)]
-pub struct StaffOptions {
-    /// The state.
-    pub store: Store,
-    /// The machines this node drives.
-    pub hosts: Vec<Arc<LocalHost>>,
-    /// What opens the clouds in whose zones machines are rented; without it this node drives no zone.
-    pub clouds: Option<Arc<dyn Clouds>>,
-    /// The zones that this node drives.
-    pub zones: Zones,
-    /// What cuts the power of hosts, of this node and of others.
-    pub agents: Arc<[FencingAgent]>,
-    /// Who is told of alerts. The leading node tells them.
-    pub receivers: Arc<[Receiver]>,
-    /// When this node's certificate expires, Unix milliseconds; 0 when that cannot be read.
-    pub certificate_until_wall_ms: Arc<dyn Fn() -> u64 + Send + Sync>,
-    /// What this node has measured of its hosts.
-    pub monitor: Arc<Monitor>,
-    /// This node's copies of images.
-    pub images: Arc<ImageFiles>,
-    /// The data directory, whose disk is watched.
-    pub directory: std::path::PathBuf,
-    /// What this node says of itself.
-    pub peer_address: String,
-    /// See [`StaffOptions::peer_address`].
-    pub api_address: String,
-    /// Instances of one host that are worked on at one time.
-    pub parallel: usize,
-}
-
-impl StaffOptions {
-    /// All that this node drives: machines and zones.
-    pub(crate) fn driven(&self) -> Vec<Arc<LocalHost>> {
-        self.hosts.iter().cloned().chain(self.zones.all()).collect()
-    }
-}
-
-/// The running staff.
-pub struct Staff {
+/// The running actors of a node.
+pub struct ActorSystem {
     root: ActorRef<Message>,
 }
 
-impl Staff {
-    /// Starts everybody.
+impl ActorSystem {
+    /// Starts all actors and tasks.
     ///
     /// # Errors
-    /// When the root itself cannot start.
-    pub async fn start(options: StaffOptions) -> Result<Staff, String> {
-        let spawned = Actor::spawn(None, Root, Arc::new(options)).await;
+    /// If the root cannot start.
+    pub async fn start(context: NodeContext) -> Result<ActorSystem, String> {
+        let spawned = Actor::spawn(None, Root, Arc::new(context)).await;
         let (root, _) = spawned.map_err(|error| error.to_string())?;
-        Ok(Staff { root })
+        Ok(ActorSystem { root })
     }
 
-    /// Ends everybody. What was under way is found again in the state.
+    /// Stops all actors. Their successors find unfinished work in the state.
     pub async fn stop(&self) {
-        const PATIENCE: Duration = Duration::from_secs(10);
-        let _ = self.root.stop_and_wait(None, Some(PATIENCE)).await;
+        const TIMEOUT: Duration = Duration::from_secs(10);
+        let _ = self.root.stop_and_wait(None, Some(TIMEOUT)).await;
     }
 
-    /// The names of those who are at work: `leader`, `beat`, `host-NAME`.
+    /// Returns the names of the running actors, such as `leader`, `beat` and `host-NAME`.
     pub async fn names(&self) -> Vec<String> {
-        let names = ractor::call_t!(self.root, Message::Names, 5_000);
-        names.unwrap_or_default()
+        ractor::call_t!(self.root, Message::Names, 5_000).unwrap_or_default()
     }
 
-    /// Kills an actor in the middle of what it does, as a bug would; its supervisor starts it
-    /// again. For tests. The answer is whether there was one of that name.
+    /// Kills an actor, which is then restarted. Returns whether it was running. For tests.
     pub async fn kill(&self, name: &str) -> bool {
         ractor::call_t!(self.root, Message::Kill, 5_000, name.to_owned()).unwrap_or(false)
     }
+
+    /// Starts a task that is not in [`TASKS`]. For tests.
+    pub fn add(&self, task: Task) {
+        let _ = self.root.cast(Message::Add(task));
+    }
 }
 
-pub(crate) enum Message {
-    /// Start this child, if it is not there.
-    Start(Role),
+/// Lists the root's children. Hosts and zones stop gracefully, so that they report the results of their driver calls.
+fn children(context: &NodeContext) -> Vec<Child> {
+    let mut children = vec![
+        Child::new(reporter::NAME, |with| with.reporter.start(with.root)),
+        Child::new(leader::NAME, |with| Leader::start(with.context, with.ticks, with.root)),
+        Child::new(operation_log::NAME, |with| {
+            OperationLog::start(with.context.store.clone(), with.root)
+        }),
+    ];
+    children.extend(TASKS.iter().copied().map(Child::task));
+    if context.clouds.is_some() {
+        let child = Child::new(zones::NAME, |with| {
+            ZoneSupervisor::start(with.context, with.reporter, with.stops.subscribe(), with.root)
+        });
+        children.push(Child { stops_gracefully: true, ..child });
+    }
+    for host in context.hosts.iter().cloned() {
+        let name = format!("host-{}", host.name);
+        let child = Child::new(host::NAME, move |with| {
+            let stops = with.stops.subscribe();
+            HostActor::start(with.context, host.clone(), None, with.reporter, stops, with.root)
+        });
+        children.push(Child { name, stops_gracefully: true, ..child });
+    }
+    children
+}
+
+/// The values with which children are started. They outlive any child.
+#[derive(Clone)]
+struct Arguments {
+    root: ActorCell,
+    context: Arc<NodeContext>,
+    reporter: Reporter,
+    ticks: Ticks,
+    /// Becomes true when the node stops.
+    stops: watch::Sender<bool>,
+}
+
+type Start = dyn Fn(Arguments) -> BoxFuture<'static, Result<ActorCell, String>> + Send;
+
+struct Child {
+    /// The label in metrics. All hosts share one.
+    kind: &'static str,
+    name: String,
+    /// Whether a stopping node lets it finish its current work. The others are killed, since they may be waiting for a lost quorum.
+    stops_gracefully: bool,
+    start: Box<Start>,
+    /// `None` while it waits for its start.
+    actor: Option<ActorCell>,
+    failures: Failures,
+}
+
+impl Child {
+    fn new<F>(kind: &'static str, start: impl Fn(Arguments) -> F + Send + 'static) -> Child
+    where
+        F: Future<Output = Result<ActorCell, String>> + Send + 'static,
+    {
+        let start: Box<Start> = Box::new(move |arguments| Box::pin(start(arguments)));
+        let (name, failures) = (kind.to_owned(), Failures::default());
+        Child { kind, name, stops_gracefully: false, start, actor: None, failures }
+    }
+
+    fn task(task: Task) -> Child {
+        let start = move |with: Arguments| (task.start)(with.context, &with.ticks, with.root);
+        Child { stops_gracefully: task.stops_gracefully, ..Child::new(task.name, start) }
+    }
+
+    /// Records a failure, and returns the delay before the restart.
+    fn failed(&mut self, why: &str) -> Duration {
+        metrics::failed(self.kind);
+        self.actor = None;
+        let pause = self.failures.note();
+        tracing::warn!(
+            actor = self.name,
+            why,
+            pause_ms = pause.as_millis(),
+            "an actor ended unexpectedly; restarting it"
+        );
+        pause
+    }
+}
+
+enum Message {
+    /// Starts the child with this index.
+    Start(usize),
+    Add(Task),
     Names(RpcReplyPort<Vec<String>>),
     Kill(String, RpcReplyPort<bool>),
-}
-
-/// Who works under the root.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Role {
-    Reporter,
-    Leader,
-    LeaseRenewal,
-    Health,
-    ImageReplicas,
-    Monitor,
-    Addresses,
-    OperationLog,
-    Zones,
-    Offers,
-    /// The host of this number.
-    Host(usize),
-}
-
-impl Role {
-    /// What it is called in metrics: hosts together.
-    const fn kind(self) -> &'static str {
-        match self {
-            Role::Reporter => reporter::NAME,
-            Role::Leader => leader::NAME,
-            Role::LeaseRenewal => LeaseRenewal::NAME,
-            Role::Health => Health::NAME,
-            Role::ImageReplicas => ImageReplicas::NAME,
-            Role::Monitor => Measuring::NAME,
-            Role::Addresses => Finder::NAME,
-            Role::OperationLog => operation_log::NAME,
-            Role::Zones => zones::NAME,
-            Role::Offers => OfferReader::NAME,
-            Role::Host(_) => host::NAME,
-        }
-    }
-}
-
-impl Role {
-    /// Whether it ends what it is in the middle of when the node stops. The others may be waiting for a change, or for
-    /// a majority that is gone, and begin anew what was cut.
-    const fn ends(self) -> bool {
-        match self {
-            // What drivers were asked for is reported, and what was measured is written.
-            Role::Host(_) | Role::Zones | Role::Monitor => true,
-            Role::Reporter
-            | Role::Leader
-            | Role::LeaseRenewal
-            | Role::Health
-            | Role::ImageReplicas
-            | Role::Addresses
-            | Role::OperationLog
-            | Role::Offers => false,
-        }
-    }
 }
 
 struct Root;
 
 struct RootState {
-    options: Arc<StaffOptions>,
-    children: BTreeMap<Role, ActorCell>,
-    failures: BTreeMap<Role, Failures>,
-    reporter: Reporter,
-    /// Becomes true when the staff is to end.
-    stops: watch::Sender<bool>,
-}
-
-impl RootState {
-    fn name(&self, role: Role) -> String {
-        match role {
-            Role::Host(number) => match self.options.hosts.get(number) {
-                Some(host) => format!("host-{}", host.name),
-                None => format!("host-{number}"),
-            },
-            Role::Reporter
-            | Role::Leader
-            | Role::LeaseRenewal
-            | Role::Health
-            | Role::ImageReplicas
-            | Role::Monitor
-            | Role::Addresses
-            | Role::OperationLog
-            | Role::Zones
-            | Role::Offers => role.kind().to_owned(),
-        }
-    }
-
-    async fn start(&mut self, me: &ActorRef<Message>, role: Role) -> Result<(), String> {
-        let (options, supervisor) = (self.options.clone(), me.get_cell());
-        let reporter = self.reporter.clone();
-        let child = match role {
-            Role::Reporter => reporter.start(supervisor).await,
-            Role::Leader => Leader::start(options, supervisor).await,
-            Role::LeaseRenewal => Routine::<LeaseRenewal>::start(options, supervisor).await,
-            Role::Health => Routine::<Health>::start(options, supervisor).await,
-            Role::ImageReplicas => Routine::<ImageReplicas>::start(options, supervisor).await,
-            Role::Monitor => Routine::<Measuring>::start(options, supervisor).await,
-            Role::Addresses => Routine::<Finder>::start(options, supervisor).await,
-            Role::OperationLog => OperationLog::start(options, supervisor).await,
-            Role::Zones => {
-                ZoneKeeper::start(options, reporter, self.stops.subscribe(), supervisor).await
-            }
-            Role::Offers => Routine::<OfferReader>::start(options, supervisor).await,
-            Role::Host(number) => {
-                let host = options.hosts.get(number).cloned().ok_or("there is no such host")?;
-                let stops = self.stops.subscribe();
-                HostActor::start(options, host, None, reporter, stops, supervisor).await
-            }
-        };
-        self.children.insert(role, child?);
-        Ok(())
-    }
-
-    fn again(&mut self, me: &ActorRef<Message>, role: Role, why: &str) {
-        metrics::failed(role.kind());
-        let pause = self.failures.entry(role).or_default().note();
-        let name = self.name(role);
-        tracing::warn!(
-            actor = name,
-            why,
-            pause_ms = pause.as_millis(),
-            "an actor ended unexpectedly; restarting it"
-        );
-        me.send_after(pause, move || Message::Start(role));
-    }
+    arguments: Arguments,
+    children: Vec<Child>,
 }
 
 impl Actor for Root {
     type Msg = Message;
     type State = RootState;
-    type Arguments = Arc<StaffOptions>;
+    type Arguments = Arc<NodeContext>;
 
     async fn pre_start(
         &self,
         me: ActorRef<Message>,
-        options: Arc<StaffOptions>,
+        context: Arc<NodeContext>,
     ) -> Result<RootState, ActorProcessingErr> {
-        let hosts = (0..options.hosts.len()).map(Role::Host);
-        let own = [
-            Role::Reporter,
-            Role::Leader,
-            Role::LeaseRenewal,
-            Role::Health,
-            Role::ImageReplicas,
-            Role::Monitor,
-            Role::Addresses,
-            Role::OperationLog,
-        ];
-        let renting = options.clouds.iter().flat_map(|_| [Role::Zones, Role::Offers]);
-        for role in own.into_iter().chain(renting).chain(hosts) {
-            me.cast(Message::Start(role))?;
+        let children = children(&context);
+        for index in 0..children.len() {
+            me.cast(Message::Start(index))?;
         }
-        let reporter = Reporter::new(options.store.clone());
-        let (children, failures) = (BTreeMap::new(), BTreeMap::new());
-        let stops = watch::Sender::new(false);
-        Ok(RootState { options, children, failures, reporter, stops })
+        let reporter = Reporter::new(context.store.clone());
+        let (root, ticks, stops) = (me.get_cell(), Ticks::new(None), watch::Sender::new(false));
+        Ok(RootState { arguments: Arguments { root, context, reporter, ticks, stops }, children })
     }
 
     async fn handle(
         &self,
         me: ActorRef<Message>,
         message: Message,
-        state: &mut RootState,
+        RootState { arguments, children }: &mut RootState,
     ) -> Result<(), ActorProcessingErr> {
         match message {
-            Message::Start(role) => {
-                if !state.children.contains_key(&role)
-                    && let Err(why) = state.start(&me, role).await
-                {
-                    state.again(&me, role, &why);
+            Message::Start(index) => {
+                let child = &mut children[index];
+                let started = (child.start)(arguments.clone());
+                match started.await {
+                    Ok(actor) => child.actor = Some(actor),
+                    Err(why) => {
+                        drop(me.send_after(child.failed(&why), move || Message::Start(index)))
+                    }
                 }
+            }
+            Message::Add(task) => {
+                me.cast(Message::Start(children.len()))?;
+                children.push(Child::task(task));
             }
             Message::Names(reply) => {
-                let names = state.children.keys().map(|role| state.name(*role)).collect();
-                let _ = reply.send(names);
+                let running = children.iter().filter(|child| child.actor.is_some());
+                let _ = reply.send(running.map(|child| child.name.clone()).collect());
             }
             Message::Kill(name, reply) => {
-                let child = state.children.iter().find(|(role, _)| state.name(**role) == name);
-                if let Some((_, child)) = child {
-                    child.kill();
-                }
-                let _ = reply.send(child.is_some());
+                let child = children.iter().find(|child| child.name == name);
+                let actor = child.and_then(|child| child.actor.as_ref());
+                let _ = reply.send(actor.map(ActorCell::kill).is_some());
             }
         }
         Ok(())
@@ -297,12 +213,11 @@ impl Actor for Root {
         event: SupervisionEvent,
         state: &mut RootState,
     ) -> Result<(), ActorProcessingErr> {
-        let Some((child, why)) = ended(event) else { return Ok(()) };
-        let why = why.unwrap_or_else(|| "it ended".to_owned());
-        let role = state.children.iter().find(|(_, known)| known.get_id() == child.get_id());
-        if let Some(role) = role.map(|(role, _)| *role) {
-            state.children.remove(&role);
-            state.again(&me, role, &why);
+        let Some((actor, why)) = ended(event) else { return Ok(()) };
+        let index = state.children.iter().position(|child| child.actor.as_ref() == Some(&actor));
+        if let Some(index) = index {
+            let pause = state.children[index].failed(why.as_deref().unwrap_or("it ended"));
+            me.send_after(pause, move || Message::Start(index));
         }
         Ok(())
     }
@@ -312,14 +227,17 @@ impl Actor for Root {
         _: ActorRef<Message>,
         state: &mut RootState,
     ) -> Result<(), ActorProcessingErr> {
-        const PATIENCE: Option<Duration> = Some(Duration::from_secs(5));
-        state.stops.send_replace(true);
-        let (ending, cut): (Vec<_>, Vec<_>) =
-            std::mem::take(&mut state.children).into_iter().partition(|(role, _)| role.ends());
-        let ending = ending.iter().map(|(_, child)| child.stop_and_wait(None, PATIENCE));
-        future::join_all(ending).await;
-        let cut = cut.iter().map(|(_, child)| child.kill_and_wait(PATIENCE));
-        future::join_all(cut).await;
+        const TIMEOUT: Option<Duration> = Some(Duration::from_secs(5));
+        state.arguments.stops.send_replace(true);
+        let running = state
+            .children
+            .drain(..)
+            .filter_map(|child| Some((child.actor?, child.stops_gracefully)));
+        let (graceful, others): (Vec<_>, Vec<_>) =
+            running.partition(|(_, is_graceful)| *is_graceful);
+        future::join_all(graceful.iter().map(|(actor, _)| actor.stop_and_wait(None, TIMEOUT)))
+            .await;
+        future::join_all(others.iter().map(|(actor, _)| actor.kill_and_wait(TIMEOUT))).await;
         Ok(())
     }
 }

@@ -6,7 +6,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use ractor::{ActorCell, SupervisionEvent};
+use ractor::{Actor, ActorCell, SupervisionEvent};
 
 const WINDOW: Duration = Duration::from_secs(60);
 const PAUSE_MIN: Duration = Duration::from_millis(100);
@@ -27,6 +27,16 @@ impl Failures {
         self.0.push_back(now);
         (PAUSE_MIN * 2_u32.pow(doublings)).min(PAUSE_MAX)
     }
+}
+
+/// Starts an actor as a child of `supervisor`.
+pub(crate) async fn spawn<A: Actor>(
+    actor: A,
+    arguments: A::Arguments,
+    supervisor: ActorCell,
+) -> Result<ActorCell, String> {
+    let spawned = Actor::spawn_linked(None, actor, arguments, supervisor).await;
+    spawned.map(|(actor, _)| actor.get_cell()).map_err(|error| error.to_string())
 }
 
 /// The child that an event says has ended, and why if it says so; nothing of other events.

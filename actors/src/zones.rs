@@ -1,103 +1,216 @@
-//! The zones of providers that this node drives, and what opens the clouds that they are in.
+//! Runs one host actor for each zone that this node drives or should claim.
 
+mod assignment;
 mod credentials;
-mod keeper;
-mod part;
 
-use std::{
-    collections::BTreeMap,
-    sync::{Arc, Mutex, MutexGuard, PoisonError, atomic::AtomicU64},
-    time::Duration,
+use std::{collections::BTreeMap, sync::Arc, time::Duration};
+
+use domain::{id::HostId, provider::Provider};
+use futures_util::future;
+use ractor::{Actor, ActorCell, ActorProcessingErr, ActorRef, SupervisionEvent};
+use raft_store::until_turn;
+use telemetry::Present;
+use tokio::{sync::watch, time::Instant};
+
+use crate::{
+    context::{LocalHost, NodeContext, wall_ms},
+    host::{self, HostActor},
+    injected_panic,
+    metrics::{self, Wake},
+    reporter::Reporter,
+    supervision::{self, Failures, ended},
 };
+use assignment::{ZoneRole, role};
+use credentials::CredentialChecks;
 
-use domain::{
-    State,
-    host::{Capacity, Host},
-    id::{BootId, HostId},
-    provider::Provider,
-};
-use drivers::{Driver, DriverError};
-use futures_util::future::BoxFuture;
-use newtype_uuid::GenericUuid;
+/// Between two looks at whose the zones are.
+const INTERVAL: Duration = Duration::from_secs(1);
 
-use crate::host::LocalHost;
-pub(crate) use credentials::Refusals;
-pub(crate) use keeper::{NAME, ZoneKeeper};
+pub(crate) const NAME: &str = "zones";
 
-/// How long the lease of a zone certainly lasts.
-pub type Left = Arc<dyn Fn() -> Duration + Send + Sync>;
-
-/// Opens clouds.
-pub trait Clouds: Send + Sync {
-    /// The driver of a zone. It changes nothing there once too little is `left`.
-    ///
-    /// # Errors
-    /// Why there is none, for people.
-    fn zone(&self, state: &State, host: &Host, left: Left) -> Result<Arc<dyn Driver>, String>;
-
-    /// Asks each region of a provider whether it accepts the credentials, and lets them list machines.
-    fn check_credentials(
-        &self,
-        state: &State,
-        provider: &Provider,
-    ) -> BoxFuture<'static, Result<(), DriverError>>;
+pub(crate) struct ZoneSupervisor {
+    _present: Present,
 }
 
-/// The zones that this node drives or asks for, for all who need their drivers.
-#[derive(Clone, Default)]
-pub struct Zones {
-    hosts: Arc<Mutex<BTreeMap<HostId, Arc<LocalHost>>>>,
-    pub(crate) refusals: Refusals,
+/// Who works on a zone.
+struct Child {
+    actor: ActorCell,
+    /// The row for which the zone's driver was made.
+    provider: Arc<Provider>,
 }
 
-impl Zones {
-    fn hosts(&self) -> MutexGuard<'_, BTreeMap<HostId, Arc<LocalHost>>> {
-        self.hosts.lock().unwrap_or_else(PoisonError::into_inner)
-    }
+pub(crate) struct ZonesState {
+    context: Arc<NodeContext>,
+    reporter: Reporter,
+    stops: watch::Receiver<bool>,
+    children: BTreeMap<HostId, Child>,
+    /// Since when nobody has driven a zone.
+    unattended: BTreeMap<HostId, Instant>,
+    /// What failed, and when it is begun again.
+    failures: BTreeMap<HostId, (Failures, Instant)>,
+    checks: CredentialChecks,
+}
 
-    /// One of them.
-    #[must_use]
-    pub fn get(&self, zone: HostId) -> Option<Arc<LocalHost>> {
-        self.hosts().get(&zone).cloned()
-    }
-
-    /// All of them.
-    #[must_use]
-    pub fn all(&self) -> Vec<Arc<LocalHost>> {
-        self.hosts().values().cloned().collect()
-    }
-
-    /// Has a driver made for a zone.
-    fn open(
-        &self,
-        clouds: &dyn Clouds,
-        state: &State,
-        host: &Host,
-    ) -> Result<Arc<LocalHost>, String> {
-        // Each driver gets a lease of its own: it does not know what the one before it was about to do.
-        let boot = BootId::from_untyped_uuid(uuid::Uuid::now_v7());
-        let (zones, id) = (self.clone(), host.id);
-        let left = move || {
-            // One that was replaced has nothing left.
-            let own = zones.get(id).filter(|host| host.boot == boot);
-            own.and_then(|host| host.held_for()).unwrap_or_default()
+impl ZoneSupervisor {
+    pub(crate) async fn start(
+        context: Arc<NodeContext>,
+        reporter: Reporter,
+        stops: watch::Receiver<bool>,
+        supervisor: ActorCell,
+    ) -> Result<ActorCell, String> {
+        let state = ZonesState {
+            context,
+            reporter,
+            stops,
+            children: BTreeMap::new(),
+            unattended: BTreeMap::new(),
+            failures: BTreeMap::new(),
+            checks: CredentialChecks::default(),
         };
-        let driver = clouds.zone(state, host, Arc::new(left))?;
-        let local = Arc::new(LocalHost {
-            id,
-            name: host.name.clone(),
-            boot,
-            reserved: Capacity::default(),
-            // What is rented is limited by what it costs.
-            offered: Box::new(|_| Capacity::default()),
-            driver,
-            guard: None,
-            guard_socket: None,
-            held_until_ns: AtomicU64::new(0),
-            refusal: Mutex::default(),
-            former_guard: None,
-        });
-        self.hosts().insert(id, local.clone());
-        Ok(local)
+        supervision::spawn(ZoneSupervisor { _present: metrics::at_work(NAME) }, state, supervisor)
+            .await
+    }
+}
+
+impl Actor for ZoneSupervisor {
+    type Msg = Wake;
+    type State = ZonesState;
+    type Arguments = ZonesState;
+
+    async fn pre_start(
+        &self,
+        me: ActorRef<Wake>,
+        state: ZonesState,
+    ) -> Result<ZonesState, ActorProcessingErr> {
+        me.cast(Wake::now())?;
+        Ok(state)
+    }
+
+    async fn handle(
+        &self,
+        me: ActorRef<Wake>,
+        wake: Wake,
+        state: &mut ZonesState,
+    ) -> Result<(), ActorProcessingErr> {
+        wake.taken(NAME);
+        injected_panic::may_panic();
+        state.look(&me).await;
+        me.send_after(until_turn(INTERVAL, wall_ms()), Wake::now);
+        Ok(())
+    }
+
+    async fn handle_supervisor_evt(
+        &self,
+        _: ActorRef<Wake>,
+        event: SupervisionEvent,
+        state: &mut ZonesState,
+    ) -> Result<(), ActorProcessingErr> {
+        let Some((child, why)) = ended(event) else { return Ok(()) };
+        let why = why.unwrap_or_else(|| "it ended".to_owned());
+        let known = state.children.iter().find(|(_, known)| known.actor.get_id() == child.get_id());
+        if let Some(zone) = known.map(|(zone, _)| *zone) {
+            state.children.remove(&zone);
+            metrics::failed(host::NAME);
+            state.failed(zone, &why);
+        }
+        Ok(())
+    }
+
+    async fn post_stop(
+        &self,
+        _: ActorRef<Wake>,
+        state: &mut ZonesState,
+    ) -> Result<(), ActorProcessingErr> {
+        const PATIENCE: Option<Duration> = Some(Duration::from_secs(4));
+        let children = state.children.values();
+        let ending = children.map(|child| child.actor.stop_and_wait(None, PATIENCE));
+        future::join_all(ending).await;
+        // Their drivers know them too.
+        state.context.zones.hosts().clear();
+        Ok(())
+    }
+}
+
+impl ZonesState {
+    /// Sees to it that those work whose zones are this node's, or are to be, and nobody else.
+    async fn look(&mut self, me: &ActorRef<Wake>) {
+        let (context, view) = (self.context.clone(), self.context.store.view());
+        let Some(clouds) = &context.clouds else { return };
+        let (state, node) = (&view.state, context.store.node());
+        self.checks.run(&context.store, &**clouds, state, &context.zones.refusals).await;
+        let mut wanted = BTreeMap::new();
+        for host in state.hosts.values() {
+            let is_wanted = match role(state, host, node) {
+                ZoneRole::Drives => {
+                    self.unattended.remove(&host.id);
+                    true
+                }
+                ZoneRole::Standby(pause) => {
+                    self.unattended.entry(host.id).or_insert_with(Instant::now).elapsed() >= pause
+                }
+                ZoneRole::None => {
+                    self.unattended.remove(&host.id);
+                    false
+                }
+            };
+            let provider = host.zone().and_then(|zone| state.providers.get(&zone.provider));
+            if let (true, Some(provider)) = (is_wanted, provider) {
+                wanted.insert(host.id, (host, provider));
+            }
+        }
+        self.unattended.retain(|zone, _| state.hosts.contains_key(zone));
+        self.failures.retain(|zone, _| wanted.contains_key(zone));
+        self.end_others(|zone, child| {
+            let provider = wanted.get(zone).map(|(_, provider)| provider);
+            provider.is_some_and(|provider| provider.credentials == child.provider.credentials)
+        })
+        .await;
+        // Whoever has no actor keeps no lease either: if this node cannot work on a zone, another may.
+        context.zones.hosts().retain(|zone, _| self.children.contains_key(zone));
+        for (zone, (host, provider)) in wanted {
+            let rests = self.failures.get(&zone).is_some_and(|(_, until)| Instant::now() < *until);
+            if rests || self.children.contains_key(&zone) {
+                continue;
+            }
+            let begun = match context.zones.open(&**clouds, state, host) {
+                Ok(local) => self.begin(me, local, provider.clone()).await,
+                Err(why) => Err(why),
+            };
+            if let Err(why) = begun {
+                self.failed(zone, &why);
+            }
+        }
+    }
+
+    async fn begin(
+        &mut self,
+        me: &ActorRef<Wake>,
+        local: Arc<LocalHost>,
+        provider: Arc<Provider>,
+    ) -> Result<(), String> {
+        let (context, zone, row) = (self.context.clone(), local.id, Some(provider.clone()));
+        let (reporter, stops) = (self.reporter.clone(), self.stops.clone());
+        let actor = HostActor::start(context, local, row, reporter, stops, me.get_cell()).await?;
+        self.children.insert(zone, Child { actor, provider });
+        Ok(())
+    }
+
+    /// Ends who is not to go on. What was under way is found again by who comes next.
+    async fn end_others(&mut self, goes_on: impl Fn(&HostId, &Child) -> bool) {
+        const PATIENCE: Option<Duration> = Some(Duration::from_secs(1));
+        let all = std::mem::take(&mut self.children).into_iter();
+        let (staying, ending): (BTreeMap<_, _>, BTreeMap<_, _>) =
+            all.partition(|(zone, child)| goes_on(zone, child));
+        self.children = staying;
+        let ending = ending.values().map(|child| child.actor.kill_and_wait(PATIENCE));
+        future::join_all(ending).await;
+    }
+
+    fn failed(&mut self, zone: HostId, why: &str) {
+        let (failures, until) =
+            self.failures.entry(zone).or_insert_with(|| (Failures::default(), Instant::now()));
+        let pause = failures.note();
+        *until = Instant::now() + pause;
+        tracing::warn!(host = %zone, why, pause_ms = pause.as_millis(), "cannot drive a provider's zone; retrying");
     }
 }

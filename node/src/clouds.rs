@@ -5,7 +5,7 @@ use std::{
     sync::{Arc, Mutex, PoisonError},
 };
 
-use actors::Left;
+use actors::LeaseRemaining;
 use cloud::{Cloud, Credentials, Kind, RentedRegion, ZoneDriver};
 use domain::{
     State,
@@ -78,7 +78,12 @@ impl Clouds {
 }
 
 impl actors::Clouds for Clouds {
-    fn zone(&self, state: &State, host: &Host, left: Left) -> Result<Arc<dyn Driver>, String> {
+    fn zone(
+        &self,
+        state: &State,
+        host: &Host,
+        left: LeaseRemaining,
+    ) -> Result<Arc<dyn Driver>, String> {
         let zone = host.zone().ok_or("it is no zone of a provider")?;
         let provider = state.providers.get(&zone.provider).ok_or("its provider is gone")?;
         let kind = kind(provider)?;

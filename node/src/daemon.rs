@@ -1,9 +1,9 @@
-//! A running node: its store, its staff, its API.
+//! A running node: its store, its actors, its API.
 
 use std::{net::SocketAddr, path::PathBuf, sync::Arc, time::Duration};
 
 use actors::{
-    FencingAgent, ImageFiles, Leave, LocalHost, Monitor, Receiver, Staff, StaffOptions, Zones,
+    ActorSystem, FencingAgent, ImageFiles, Leave, LocalHost, Monitor, NodeContext, Receiver, Zones,
 };
 use anyhow::{Context, Result};
 use domain::limit;
@@ -66,7 +66,7 @@ const PARALLEL: usize = 32;
 pub struct Daemon {
     /// Its state.
     pub store: Store,
-    staff: Staff,
+    actors: ActorSystem,
     hosts: Vec<Arc<LocalHost>>,
     monitor: Arc<Monitor>,
     links: Arc<PeerLinks>,
@@ -153,7 +153,7 @@ impl Daemon {
         });
         let renewing = tokio::spawn(renew(files, addresses));
         let hosts = options.hosts.clone();
-        let staff = Staff::start(StaffOptions {
+        let actors = ActorSystem::start(NodeContext {
             store: store.clone(),
             hosts: options.hosts,
             clouds,
@@ -168,15 +168,15 @@ impl Daemon {
             api_address: options.api_address,
             parallel: PARALLEL,
         });
-        let staff = staff.await.map_err(anyhow::Error::msg)?;
+        let actors = actors.await.map_err(anyhow::Error::msg)?;
         options.links.open(&store);
-        Ok(Daemon { store, staff, hosts, monitor, links: options.links, stop, serving, renewing })
+        Ok(Daemon { store, actors, hosts, monitor, links: options.links, stop, serving, renewing })
     }
 
-    /// Its staff, for tests.
+    /// Returns the node's actors, for tests.
     #[must_use]
-    pub fn staff(&self) -> &Staff {
-        &self.staff
+    pub fn actors(&self) -> &ActorSystem {
+        &self.actors
     }
 
     /// Stops for a while, as for an upgrade or with its machine: tells the cluster first, which leaves this node's hosts
@@ -217,10 +217,10 @@ impl Daemon {
     /// Begins nothing more.
     async fn rest(&self) {
         self.renewing.abort();
-        self.staff.stop().await;
+        self.actors.stop().await;
     }
 
-    /// Ends, when its staff has.
+    /// Ends, when its actors have.
     async fn end(self) {
         const PATIENCE: Duration = Duration::from_secs(5);
         let flushed = tokio::task::spawn_blocking(move || self.monitor.flush());

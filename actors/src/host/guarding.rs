@@ -1,58 +1,19 @@
 //! Tells a host's guard how the host's lease stands, and the cluster whether there is a guard.
 
-use std::{
-    sync::{
-        Arc,
-        atomic::{AtomicBool, Ordering},
-    },
-    time::Duration,
-};
+use std::{sync::Arc, time::Duration};
 
 use domain::{
     Fence, State,
     envelope::Command,
     host::{Fencing, Host, HostCommand},
+    id::HostId,
     rejected::Reason,
 };
-use drivers::{DriverError, Guard};
+use drivers::DriverError;
 use guard::{Level, Warrant};
 use raft_store::{ProposeError, Store};
 
-use super::LocalHost;
-
-/// A guard that the host's configuration does not name any more. It still runs, and is told of no renewal: once its last
-/// deadline has passed it would end guests again and again.
-pub struct FormerGuard {
-    guard: Arc<dyn Guard>,
-    /// Forgets that there was one.
-    forget: Box<dyn Fn() + Send + Sync>,
-    is_told: AtomicBool,
-}
-
-impl FormerGuard {
-    /// One that has not been told; `forget` is called when it has.
-    #[must_use]
-    pub fn new(guard: Arc<dyn Guard>, forget: Box<dyn Fn() + Send + Sync>) -> FormerGuard {
-        FormerGuard { guard, forget, is_told: AtomicBool::new(false) }
-    }
-
-    /// Tells it, if it was not told yet. It may not run just now: it is tried with every renewal.
-    async fn dismiss(&self, lease: Fence) {
-        if self.is_told.load(Ordering::Relaxed) {
-            return;
-        }
-        match self.guard.dismiss(lease.as_u64()).await {
-            Ok(()) => {
-                self.is_told.store(true, Ordering::Relaxed);
-                (self.forget)();
-                tracing::info!(
-                    "the previously configured guard was dismissed and no longer ends guests"
-                );
-            }
-            Err(error) => tracing::debug!(%error, "a former guard does not know that it is one"),
-        }
-    }
-}
+use crate::context::LocalHost;
 
 /// The host's row, if this node holds its lease.
 pub(crate) fn held<'a>(store: &Store, state: &'a State, local: &LocalHost) -> Option<&'a Host> {
@@ -61,6 +22,24 @@ pub(crate) fn held<'a>(store: &Store, state: &'a State, local: &LocalHost) -> Op
     let boot = state.leases.get(&local.id)?.boot;
     let ours = host.node == store.node() && boot == local.boot;
     (ours && host.is_reachable()).then_some(host)
+}
+
+/// Returns the hosts whose leases this node holds in its current view and should renew.
+pub(crate) fn renewable(
+    store: &Store,
+    hosts: &[Arc<LocalHost>],
+) -> Vec<(Arc<LocalHost>, (HostId, Fence))> {
+    /// Another node takes over a zone whose provider this node cannot reach for this long.
+    const UNREACHABLE: Duration = Duration::from_secs(120);
+    let view = store.view();
+    let held = hosts.iter().filter_map(|local| {
+        let row = held(store, &view.state, local)?;
+        if row.zone().is_some() && local.refused_for(UNREACHABLE).is_some() {
+            return None;
+        }
+        Some((local.clone(), (row.id, row.fence)))
+    });
+    held.collect()
 }
 
 /// The lease with this fence was granted or renewed, as was asked for at `asked`, and `state` knows the grant. The cluster

@@ -23,7 +23,7 @@ use raft_store::{Consistency, Store};
 use telemetry::trace::Span;
 
 use super::{LocalHost, rented};
-use crate::{files::ImageFiles, reporter::Reporter, zones::Refusals};
+use crate::{context::Refusals, files::ImageFiles, reporter::Reporter};
 
 /// The reason with which an actor ends that has done its work.
 pub(super) const FINISHED: &str = "finished";

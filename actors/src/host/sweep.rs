@@ -16,7 +16,7 @@ use raft_store::until_turn;
 use tokio::time::Instant;
 
 use super::{HostState, instance::within, machine_record, rented::taken_back, zone::goes};
-use crate::health::wall_ms;
+use crate::context::wall_ms;
 
 impl HostState {
     pub(super) async fn sweep(&mut self, state: &State) {

@@ -1,39 +1,19 @@
 //! Has the power of silent hosts cut, when VMs wait for it.
 
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    path::PathBuf,
-    process::Stdio,
-    sync::Arc,
-    time::Duration,
-};
+use std::{collections::BTreeMap, process::Stdio, time::Duration};
 
 use domain::{
     State,
     envelope::Command,
     host::{Evidence, Host, HostCommand, Status},
     id::HostId,
-    name::Name,
     setting::Key,
     vm::Desired,
 };
 use raft_store::{Consistency, Store};
 use tokio::{task::JoinHandle, time::Instant};
 
-use crate::root::StaffOptions;
-
-/// A program that cuts the power of a host. It exits with 0 only after it has read it back as off.
-#[derive(Clone, Debug)]
-pub struct FencingAgent {
-    /// The host.
-    pub host: Name,
-    /// The program.
-    pub program: PathBuf,
-    /// Its arguments.
-    pub arguments: Vec<String>,
-    /// How long it may take.
-    pub timeout: Duration,
-}
+use crate::context::{FencingAgent, NodeContext};
 
 /// Before an agent that failed is sent again: at first, and at most.
 const RETRY_MIN: Duration = Duration::from_secs(2);
@@ -43,11 +23,9 @@ const BEATS_MISSED_MS: u64 = 1_500;
 /// What is kept of what an agent that failed has said.
 const SAID_BYTES_MAX: usize = 500;
 
-/// The agents, and what they were sent to last.
+/// The unreachable hosts, and the last run of each one's agent.
+#[derive(Default)]
 pub(super) struct Fencers {
-    agents: Arc<[FencingAgent]>,
-    /// This node's own hosts: whoever runs this is not off.
-    own: BTreeSet<HostId>,
     /// Since when this leader has seen hosts silent: what it has only read of may be long over, as after a
     /// cold start of all.
     silent: BTreeMap<HostId, Instant>,
@@ -61,32 +39,19 @@ struct Sent {
 }
 
 impl Fencers {
-    pub(super) fn new(options: &StaffOptions) -> Fencers {
-        Fencers {
-            agents: options.agents.clone(),
-            own: options.hosts.iter().map(|host| host.id).collect(),
-            silent: BTreeMap::new(),
-            sent: BTreeMap::new(),
-        }
-    }
-
-    /// Forgets what it has seen: another node leads.
-    pub(super) fn rest(&mut self) {
-        self.silent.clear();
-        self.sent.clear();
-    }
-
     /// Sends agents to the hosts that need it; does not wait for them.
-    pub(super) fn act(&mut self, store: &Store) {
+    pub(super) fn act(&mut self, context: &NodeContext) {
+        let store = &context.store;
         let (view, followers) = (store.view(), store.status().followers);
-        for agent in self.agents.iter() {
+        for agent in context.agents.iter() {
             let Some(host) = view.state.host_named(&agent.host) else { continue };
             // A node that answers is not off, whatever holds its host up.
             let answers = followers
                 .get(&host.node)
                 .and_then(|follower| follower.silent_ms)
                 .is_some_and(|silent_ms| silent_ms < BEATS_MISSED_MS);
-            if answers || self.own.contains(&host.id) || !is_due(&view.state, host) {
+            let is_local = context.hosts.iter().any(|local| local.id == host.id);
+            if answers || is_local || !is_due(&view.state, host) {
                 self.silent.remove(&host.id);
                 self.sent.remove(&host.id);
                 continue;

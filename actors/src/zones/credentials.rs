@@ -5,7 +5,7 @@
 
 use std::{
     collections::BTreeMap,
-    sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError},
+    sync::{Arc, OnceLock},
     time::Duration,
 };
 
@@ -19,8 +19,11 @@ use drivers::{DriverError, ErrorKind};
 use raft_store::{Consistency, Store};
 use tokio::time::Instant;
 
-use super::Clouds;
-use crate::{errands::Errands, host::within};
+use crate::{
+    context::{Clouds, Refusals},
+    errands::Errands,
+    host::within,
+};
 
 /// A provider is closed when its checks have been refused for this long. It is half of a VM operation's default deadline, so that
 /// users see the reason before their operations give up.
@@ -36,25 +39,6 @@ fn grace() -> Duration {
     let set = || std::env::var("NOVACRON_TEST_REFUSED_S").ok()?.parse().ok();
     let set = *SECONDS.get_or_init(|| set().filter(|_| cfg!(debug_assertions)));
     set.map_or(GRACE, Duration::from_secs)
-}
-
-/// When each provider last refused the credentials in a request of this node.
-#[derive(Clone, Default)]
-pub(crate) struct Refusals(Arc<Mutex<BTreeMap<ProviderId, Instant>>>);
-
-impl Refusals {
-    fn lock(&self) -> MutexGuard<'_, BTreeMap<ProviderId, Instant>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
-    /// Records a failed request, if its credentials were refused.
-    pub(crate) fn note(&self, provider: &Provider, error: &DriverError) {
-        if error.kind == ErrorKind::Auth
-            && self.lock().insert(provider.id, Instant::now()).is_none()
-        {
-            tracing::warn!(provider = %provider.name, %error, "the provider refused the credentials; retrying");
-        }
-    }
 }
 
 /// The checks of one provider's credentials.

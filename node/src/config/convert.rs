@@ -74,7 +74,7 @@ impl Config {
                 url: section.url.get_ref().clone(),
                 bearer: bearer.map(|bearer| bearer.trim().to_owned()),
                 authority: section.authority.as_ref().map(read).transpose()?,
-                least: section.least,
+                min_severity: section.least,
             })
         });
         receivers.collect()

@@ -105,7 +105,7 @@ impl Hook {
 
 fn receiver(name: &str, kind: ReceiverKind, url: String) -> Receiver {
     let name = Name::new(name).unwrap();
-    Receiver { name, kind, url, bearer: None, authority: None, least: Severity::Info }
+    Receiver { name, kind, url, bearer: None, authority: None, min_severity: Severity::Info }
 }
 
 async fn until(what: &str, mut is_so: impl AsyncFnMut() -> bool) {

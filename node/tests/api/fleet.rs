@@ -169,10 +169,10 @@ async fn any_actor_may_die() {
     let client = lab.client();
     for round in 0..3 {
         for daemon in lab.cluster.daemons.iter().flatten() {
-            for name in daemon.staff().names().await {
-                let vm = format!("vm-{round}-{}-{name}", daemon.store.node());
+            for name in daemon.actors().names().await {
+                let vm = format!("vm-{round}-{}-{name}", daemon.store.node()).replace('_', "-");
                 let outcome = create(&client, &vm, spec()).await.unwrap();
-                daemon.staff().kill(&name).await;
+                daemon.actors().kill(&name).await;
                 let ended = done(&client, &outcome).await;
                 assert_eq!(ended.status, "done", "after {name} was killed: {}", ended.message);
                 assert_eq!(get(&client, &vm).await.unwrap().phase, "running");

@@ -60,4 +60,5 @@ mod setup;
 mod sign_in;
 mod stage;
 mod tally;
+mod tasks;
 mod unreachable_host;

@@ -191,9 +191,9 @@ async fn kill_about(lab: Arc<Mutex<Lab>>, over: Arc<AtomicBool>) -> (u32, u32) {
             leaders += 1;
         }
         let daemon = lab.cluster.daemons[round % 3].as_ref().unwrap();
-        let names = daemon.staff().names().await;
+        let names = daemon.actors().names().await;
         if let Some(name) = names.get(round % names.len().max(1)) {
-            daemon.staff().kill(name).await;
+            daemon.actors().kill(name).await;
             actors += 1;
         }
         drop(lab);

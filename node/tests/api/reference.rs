@@ -48,7 +48,16 @@ fn check_part(page: &str, rendered: &str) {
 
 #[test]
 fn metrics_are_documented() {
-    check_part("metrics.md", &telemetry::render(novacron::metrics::inventory()));
+    let mut part = telemetry::render(novacron::metrics::inventory());
+    part += "\n### Periodic tasks\n\n| `actor` | runs on | every |\n|---|---|---|\n";
+    for task in actors::TASKS {
+        let on = match task.on {
+            actors::On::EveryNode => "every node",
+            actors::On::Leader => "the leader",
+        };
+        writeln!(part, "| `{}` | {on} | {} s |", task.name, task.every.as_secs_f64()).unwrap();
+    }
+    check_part("metrics.md", &part);
 }
 
 #[test]

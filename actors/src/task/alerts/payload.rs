@@ -7,28 +7,28 @@ use domain::{
 };
 use serde_json::{Value, json};
 
-use super::BELIEVED;
+use super::ALERT_TTL;
 
 /// What receivers are told.
-pub(super) struct Letter {
+pub(super) struct Payload {
     pub(super) cluster: String,
     pub(super) alerts: Vec<(Alert, String)>,
 }
 
-impl Letter {
-    pub(super) fn of(state: &State, alerts: &[Alert]) -> Letter {
+impl Payload {
+    pub(super) fn of(state: &State, alerts: &[Alert]) -> Payload {
         let cluster = state.cluster.as_ref().map(|cluster| cluster.name.to_string());
         let summary = |alert: &Alert| {
             state.alert_rules.get(&alert.rule).map(|rule| rule.summary.clone()).unwrap_or_default()
         };
         let alerts = alerts.iter().map(|alert| (alert.clone(), summary(alert))).collect();
-        Letter { cluster: cluster.unwrap_or_default(), alerts }
+        Payload { cluster: cluster.unwrap_or_default(), alerts }
     }
 
     /// The same without those for which this holds.
-    pub(super) fn without(&self, holds: impl Fn(&Alert) -> bool) -> Letter {
+    pub(super) fn without(&self, holds: impl Fn(&Alert) -> bool) -> Payload {
         let alerts = self.alerts.iter().filter(|(alert, _)| !holds(alert)).cloned().collect();
-        Letter { cluster: self.cluster.clone(), alerts }
+        Payload { cluster: self.cluster.clone(), alerts }
     }
 
     /// By what a receiver knows it again: the operation, and what is told.
@@ -48,7 +48,7 @@ impl Letter {
     }
 
     pub(super) fn for_alertmanager(&self, now_ms: u64) -> Vec<Value> {
-        let believed_ms = u64::try_from(BELIEVED.as_millis()).unwrap_or(u64::MAX);
+        let believed_ms = u64::try_from(ALERT_TTL.as_millis()).unwrap_or(u64::MAX);
         let told = self.alerts.iter().map(|(alert, summary)| {
             let mut labels = json!({
                 "alertname": alert.rule,
@@ -159,8 +159,8 @@ mod tests {
                 untold_until_ms: 0,
                 revision: Revision::ZERO,
             };
-            let letter = Letter { cluster: String::new(), alerts: vec![(alert, String::new())] };
-            let told = letter.for_alertmanager(now_ms).remove(0);
+            let payload = Payload { cluster: String::new(), alerts: vec![(alert, String::new())] };
+            let told = payload.for_alertmanager(now_ms).remove(0);
             let at =
                 |field: &str| told[field].as_str().unwrap().parse::<jiff::Timestamp>().unwrap();
             assert!(at("startsAt") < at("endsAt"), "{told}");

@@ -1,6 +1,6 @@
-//! Has people told of alerts: operations of the kind `notify`, and what Alertmanager wants to hear again and again.
+//! Reports the state of the voters, carries out `notify` operations, and refreshes firing alerts at Alertmanagers.
 
-mod letter;
+mod payload;
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -10,10 +10,9 @@ use std::{
 
 use domain::{
     Feature, State,
-    alert::{Alert, AlertCommand, AlertKey, AlertState, Notice, Severity, Told, Voters},
+    alert::{Alert, AlertCommand, AlertKey, AlertState, Notice, Told, Voters},
     envelope::Command,
     id::{NodeId, OperationId},
-    name::Name,
     operation::Class,
 };
 use newtype_uuid::GenericUuid;
@@ -21,54 +20,30 @@ use raft_store::Store;
 use serde_json::Value;
 use tokio::{task::JoinHandle, time::Instant};
 
-use self::letter::Letter;
-use crate::{health::wall_ms, root::StaffOptions};
-
-/// Who is told of alerts.
-#[derive(Clone)]
-pub struct Receiver {
-    /// Its name.
-    pub name: Name,
-    /// What it is.
-    pub kind: ReceiverKind,
-    /// Its address: of an Alertmanager where its API begins, of a webhook the whole.
-    pub url: String,
-    /// The credential that it wants.
-    pub bearer: Option<String>,
-    /// The certificates that it is trusted by, PEM; those that the machine trusts, without.
-    pub authority: Option<String>,
-    /// It is told of nothing less bad.
-    pub least: Severity,
-}
-
-/// What a receiver is.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum ReceiverKind {
-    /// Prometheus' Alertmanager, by the second version of its API.
-    Alertmanager,
-    /// Anything that takes JSON.
-    Webhook,
-}
+use self::payload::Payload;
+use crate::{
+    context::{NodeContext, Receiver, ReceiverKind, wall_ms},
+    periodic::{On, PeriodicTask},
+};
 
 /// How long a receiver may take.
-const PATIENCE: Duration = Duration::from_secs(10);
+const TIMEOUT: Duration = Duration::from_secs(10);
 /// Before a notice that failed is told again: at first, and at most.
 const RETRY_MIN: Duration = Duration::from_secs(2);
 const RETRY_MAX: Duration = Duration::from_secs(60);
 /// Alertmanager takes what it does not hear of again for over.
 const REPEAT: Duration = Duration::from_secs(60);
 /// For how long it may believe what it heard last.
-const BELIEVED: Duration = Duration::from_secs(300);
+const ALERT_TTL: Duration = Duration::from_secs(300);
 /// A voter not heard of for this long is silent, milliseconds.
 const SILENCE_MS_MAX: u64 = 5_000;
 
-/// Those who tell.
-pub(super) struct Tellers {
-    receivers: Arc<[Receiver]>,
+#[derive(Default)]
+pub(super) struct Alerts {
     under_way: BTreeMap<OperationId, Telling>,
-    heard: Heard,
+    heard: LastDelivered,
     repeating: Option<JoinHandle<()>>,
-    next_repeat: Instant,
+    next_repeat: Option<Instant>,
 }
 
 struct Telling {
@@ -79,28 +54,23 @@ struct Telling {
 
 /// What receivers, by their numbers, have taken last of an alert: its state, and since when it fires. So nobody is told
 /// again because another did not take it.
-type Heard = Arc<Mutex<BTreeMap<(usize, AlertKey), (AlertState, u64)>>>;
+type LastDelivered = Arc<Mutex<BTreeMap<(usize, AlertKey), (AlertState, u64)>>>;
 
-impl Tellers {
-    pub(super) fn new(options: &StaffOptions) -> Tellers {
-        Tellers {
-            receivers: options.receivers.clone(),
-            under_way: BTreeMap::new(),
-            heard: Heard::default(),
-            repeating: None,
-            next_repeat: Instant::now(),
-        }
+impl Drop for Alerts {
+    fn drop(&mut self) {
+        let deliveries = self.under_way.values().map(|telling| &telling.work);
+        deliveries.chain(&self.repeating).for_each(JoinHandle::abort);
     }
+}
 
-    /// Forgets what it has done: another node leads.
-    pub(super) fn rest(&mut self) {
-        let works = std::mem::take(&mut self.under_way).into_values().map(|telling| telling.work);
-        works.chain(self.repeating.take()).for_each(|work| work.abort());
-        self.heard = Heard::default();
-    }
+impl PeriodicTask for Alerts {
+    const NAME: &str = "alerts";
+    const EVERY: Duration = Duration::from_secs(1);
+    const ON: On = On::Leader;
 
-    /// Says how the voters are, and has people told; does not wait for them.
-    pub(super) async fn act(&mut self, store: &Store) {
+    /// Starts deliveries without waiting for them.
+    async fn run(&mut self, context: &NodeContext) {
+        let store = &context.store;
         let view = store.view();
         let state = &view.state;
         let mut voters = voters(store);
@@ -111,7 +81,7 @@ impl Tellers {
             let Voters { silent, losable, needed } = voters;
             propose(store, AlertCommand::Voters { silent, losable, needed }).await;
         }
-        if self.receivers.is_empty() {
+        if context.receivers.is_empty() {
             return;
         }
         let news = state.news(wall_ms());
@@ -126,18 +96,20 @@ impl Tellers {
             heard.retain(|(_, alert), _| state.alerts.contains_key(alert));
             drop(heard);
             for notice in notices {
-                self.tell(store, state, notice);
+                self.tell(context, state, notice);
             }
         }
-        if Instant::now() >= self.next_repeat
+        if self.next_repeat.is_none_or(|next| Instant::now() >= next)
             && self.repeating.as_ref().is_none_or(JoinHandle::is_finished)
         {
-            self.next_repeat = Instant::now() + REPEAT;
-            self.repeating = self.repeat(state);
+            self.next_repeat = Some(Instant::now() + REPEAT);
+            self.repeating = Alerts::repeat(context, state);
         }
     }
+}
 
-    fn tell(&mut self, store: &Store, state: &State, notice: Notice) {
+impl Alerts {
+    fn tell(&mut self, context: &NodeContext, state: &State, notice: Notice) {
         let times = match self.under_way.get(&notice.operation) {
             Some(telling) => {
                 let pause = (RETRY_MIN * 2_u32.saturating_pow(telling.times.min(8))).min(RETRY_MAX);
@@ -155,9 +127,9 @@ impl Tellers {
         };
         let alerts: Vec<Alert> = notice.alerts.iter().filter(told).cloned().collect();
         let work = deliver(
-            store.clone(),
-            self.receivers.clone(),
-            Letter::of(state, &alerts),
+            context.store.clone(),
+            context.receivers.clone(),
+            Payload::of(state, &alerts),
             notice.operation,
             self.heard.clone(),
         );
@@ -167,7 +139,7 @@ impl Tellers {
 
     /// Tells Alertmanagers of all that fires and that they may have heard of; also where there is a silence by now: they
     /// would take it for over.
-    fn repeat(&self, state: &State) -> Option<JoinHandle<()>> {
+    fn repeat(context: &NodeContext, state: &State) -> Option<JoinHandle<()>> {
         let told =
             |alert: &&Arc<Alert>| alert.state == AlertState::Firing && alert.told != Told::Nothing;
         let alerts: Vec<Alert> =
@@ -175,15 +147,15 @@ impl Tellers {
         if alerts.is_empty() {
             return None;
         }
-        let (receivers, letter) = (self.receivers.clone(), Letter::of(state, &alerts));
+        let (receivers, payload) = (context.receivers.clone(), Payload::of(state, &alerts));
         Some(tokio::spawn(async move {
             let hears = |receiver: &&Receiver| receiver.kind == ReceiverKind::Alertmanager;
             for receiver in receivers.iter().filter(hears) {
-                let letter = letter.without(|alert| alert.severity < receiver.least);
-                if letter.alerts.is_empty() {
+                let payload = payload.without(|alert| alert.severity < receiver.min_severity);
+                if payload.alerts.is_empty() {
                     continue;
                 }
-                if let Err(why) = send(receiver, &letter, None).await {
+                if let Err(why) = send(receiver, &payload, None).await {
                     tracing::warn!(receiver = %receiver.name, why, "cannot refresh firing alerts at a receiver; retrying");
                 }
             }
@@ -223,16 +195,17 @@ async fn propose(store: &Store, command: AlertCommand) {
 async fn deliver(
     store: Store,
     receivers: Arc<[Receiver]>,
-    letter: Letter,
+    payload: Payload,
     operation: OperationId,
-    heard: Heard,
+    heard: LastDelivered,
 ) {
     let (mut took, mut failures) = (Vec::new(), Vec::new());
     for (number, receiver) in receivers.iter().enumerate() {
-        let news = letter.without(|alert| {
+        let news = payload.without(|alert| {
             let heard = heard.lock().unwrap_or_else(PoisonError::into_inner);
             let last = heard.get(&(number, (alert.rule.clone(), alert.of)));
-            alert.severity < receiver.least || last == Some(&(alert.state, alert.fired_wall_ms))
+            alert.severity < receiver.min_severity
+                || last == Some(&(alert.state, alert.fired_wall_ms))
         });
         if news.alerts.is_empty() {
             continue;
@@ -257,13 +230,13 @@ async fn deliver(
     if let Err(why) = &answer {
         tracing::warn!(%operation, why, "cannot send a notification about alerts to all receivers");
     }
-    let told = letter.alerts.iter();
+    let told = payload.alerts.iter();
     let told = told.map(|(alert, _)| ((alert.rule.clone(), alert.of), alert.state)).collect();
     propose(&store, AlertCommand::Notified { operation, answer, told }).await;
 }
 
 /// Tells one receiver. Where it is told the same again it is by the same key.
-async fn send(receiver: &Receiver, letter: &Letter, key: Option<String>) -> Result<(), String> {
+async fn send(receiver: &Receiver, payload: &Payload, key: Option<String>) -> Result<(), String> {
     let failed = |error: reqwest::Error| {
         // The address may have a secret in it.
         let why = error.without_url();
@@ -279,9 +252,9 @@ async fn send(receiver: &Receiver, letter: &Letter, key: Option<String>) -> Resu
     let (url, body) = match receiver.kind {
         ReceiverKind::Alertmanager => {
             let url = format!("{}/api/v2/alerts", receiver.url.trim_end_matches('/'));
-            (url, Value::Array(letter.for_alertmanager(wall_ms())))
+            (url, Value::Array(payload.for_alertmanager(wall_ms())))
         }
-        ReceiverKind::Webhook => (receiver.url.clone(), letter.for_webhook()),
+        ReceiverKind::Webhook => (receiver.url.clone(), payload.for_webhook()),
     };
     let mut request =
         client.post(url).header("content-type", "application/json").body(body.to_string());
@@ -305,7 +278,7 @@ fn client(receiver: &Receiver) -> Result<reqwest::Client, reqwest::Error> {
     let _ = rustls::crypto::ring::default_provider().install_default();
     // A receiver that sends one elsewhere has not taken anything.
     let redirect = reqwest::redirect::Policy::none();
-    let mut builder = reqwest::Client::builder().timeout(PATIENCE).redirect(redirect);
+    let mut builder = reqwest::Client::builder().timeout(TIMEOUT).redirect(redirect);
     if let Some(authority) = &receiver.authority {
         builder = builder.tls_certs_only([reqwest::Certificate::from_pem(authority.as_bytes())?]);
     }

@@ -1,7 +1,7 @@
 //! Reports what a node knows of itself: decisions about full disks rest on the report, never on a
 //! node's own look at its disk.
 
-use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
+use std::time::{Duration, Instant};
 
 use domain::{
     Feature, State,
@@ -12,7 +12,11 @@ use domain::{
     node::{Health as Report, NodeCommand, OwnCondition},
 };
 
-use crate::{disk, root::StaffOptions, routine::Turn};
+use crate::{
+    context::{NodeContext, wall_ms},
+    disk,
+    periodic::PeriodicTask,
+};
 
 /// Between two reports when nothing has changed that decisions rest on.
 const INTERVAL: Duration = Duration::from_secs(30);
@@ -21,35 +25,35 @@ const INTERVAL: Duration = Duration::from_secs(30);
 const SETTLING: Duration = Duration::from_secs(5);
 
 #[derive(Default)]
-pub(crate) struct Health {
+pub(super) struct Health {
     told: Option<Instant>,
     /// The slowest sync since then.
     slowest_sync_ms: u32,
 }
 
-impl Turn for Health {
+impl PeriodicTask for Health {
     const NAME: &str = "health";
     const EVERY: Duration = Duration::from_secs(2);
 
-    async fn take(&mut self, options: &StaffOptions) {
+    async fn run(&mut self, context: &NodeContext) {
         let mut report = Report {
             condition: None,
-            disk_used_percent: disk::used_percent(&options.directory),
+            disk_used_percent: disk::used_percent(&context.directory),
             version: env!("CARGO_PKG_VERSION").to_owned(),
             protocol_max: PROTOCOL_VERSION,
-            peer_address: options.peer_address.clone(),
-            api_address: options.api_address.clone(),
+            peer_address: context.peer_address.clone(),
+            api_address: context.api_address.clone(),
             hosts_not_taken_up: Default::default(),
         };
-        let view = options.store.view();
+        let view = context.store.view();
         if view.state.has(Feature::RefusedHosts) {
-            let refused = options
+            let refused = context
                 .hosts
                 .iter()
                 .filter_map(|host| Some((host.name.clone(), host.refused_for(SETTLING)?)));
             report.hosts_not_taken_up = refused.collect();
         }
-        let known = view.state.nodes.get(&options.store.node());
+        let known = view.state.nodes.get(&context.store.node());
         let told = known.is_some_and(|node| {
             node.disk_used_percent == report.disk_used_percent
                 && node.version == report.version
@@ -60,16 +64,16 @@ impl Turn for Health {
                 && node.hosts_not_taken_up.keys().eq(report.hosts_not_taken_up.keys())
         });
         let is_due = self.told.is_none_or(|told| told.elapsed() >= INTERVAL);
-        if known.is_some() && (!told || is_due || clock_was_set(&view.state, options.store.node()))
+        if known.is_some() && (!told || is_due || clock_was_set(&view.state, context.store.node()))
         {
-            self.slowest_sync_ms = self.slowest_sync_ms.max(options.store.slowest_sync_ms());
+            self.slowest_sync_ms = self.slowest_sync_ms.max(context.store.slowest_sync_ms());
             report.condition = Some(OwnCondition {
                 wall_ms: wall_ms(),
                 slowest_sync_ms: self.slowest_sync_ms,
-                certificate_until_wall_ms: (options.certificate_until_wall_ms)(),
+                certificate_until_wall_ms: (context.certificate_until_wall_ms)(),
             });
             let command = Command::Node(NodeCommand::Report(Box::new(report)));
-            match options.store.propose_as_node(command).await {
+            match context.store.propose_as_node(command).await {
                 Ok(_) => *self = Health { told: Some(Instant::now()), slowest_sync_ms: 0 },
                 Err(error) => tracing::debug!(%error, "the node's health was not reported"),
             }
@@ -84,10 +88,4 @@ fn clock_was_set(state: &State, node: NodeId) -> bool {
     told.is_some_and(|condition| {
         condition.wall_ms_at(state.now_ms).abs_diff(wall_ms()) > limit::CLOCK_SKEW_MS_MAX / 2
     })
-}
-
-/// The wall clock, Unix milliseconds.
-pub(crate) fn wall_ms() -> u64 {
-    let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-    u64::try_from(since.as_millis()).unwrap_or(u64::MAX)
 }

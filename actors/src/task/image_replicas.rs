@@ -5,17 +5,17 @@ use std::{io, time::Duration};
 use domain::{Feature, envelope::Command, image::ImageCommand};
 use raft_store::{Consistency, Store};
 
-use crate::{files::ImageFiles, root::StaffOptions, routine::Turn};
+use crate::{context::NodeContext, files::ImageFiles, periodic::PeriodicTask};
 
 #[derive(Default)]
-pub(crate) struct ImageReplicas;
+pub(super) struct ImageReplicas;
 
-impl Turn for ImageReplicas {
+impl PeriodicTask for ImageReplicas {
     const NAME: &str = "keeper";
     const EVERY: Duration = Duration::from_secs(5);
 
-    async fn take(&mut self, options: &StaffOptions) {
-        let (store, files) = (&options.store, &options.images);
+    async fn run(&mut self, context: &NodeContext) {
+        let (store, files) = (&context.store, &context.images);
         // A node that was removed hears of nobody any more: it finds out by asking.
         let Ok(view) = store.read(Consistency::Linearizable).await else { return };
         let (state, me) = (&view.state, store.node());

@@ -3,31 +3,28 @@
 use std::{sync::Arc, time::Duration};
 
 use domain::{
-    Feature, Fence,
+    Feature,
     envelope::{Command, Outcome},
     host::{HostCommand, is_extended},
-    id::HostId,
     limit,
 };
 use guard::since_boot;
 use raft_store::{Consistency, Store, View};
 
-use crate::{
-    host::{LocalHost, guarding},
-    root::StaffOptions,
-    routine::Turn,
-};
+use crate::{context::NodeContext, host::guarding, periodic::PeriodicTask};
 
 #[derive(Default)]
-pub(crate) struct LeaseRenewal;
+pub(super) struct LeaseRenewal;
 
-impl Turn for LeaseRenewal {
+impl PeriodicTask for LeaseRenewal {
     const NAME: &str = "beat";
     const EVERY: Duration = Duration::from_secs(1);
+    // A hanging disk can use up the blocking threads, and renewals must not wait for one.
+    const OWN_THREAD: bool = false;
 
-    async fn take(&mut self, options: &StaffOptions) {
-        let store = &options.store;
-        for rows in held(store, &options.driven()).chunks(limit::BATCH_MAX) {
+    async fn run(&mut self, context: &NodeContext) {
+        let store = &context.store;
+        for rows in guarding::renewable(store, &context.driven()).chunks(limit::BATCH_MAX) {
             // Before anything is sent: what the guards count from must not lie later than what the
             // others count from.
             let (asked, answers) =
@@ -50,25 +47,6 @@ impl Turn for LeaseRenewal {
             guards.collect::<tokio::task::JoinSet<()>>().join_all().await;
         }
     }
-}
-
-/// A zone whose provider has not answered this node for so long is left to another node.
-const SILENT: Duration = Duration::from_secs(120);
-
-/// The hosts whose leases this node holds, as far as it knows, and is to keep.
-pub(crate) fn held(
-    store: &Store,
-    hosts: &[Arc<LocalHost>],
-) -> Vec<(Arc<LocalHost>, (HostId, Fence))> {
-    let view = store.view();
-    let held = hosts.iter().filter_map(|local| {
-        let row = guarding::held(store, &view.state, local)?;
-        if row.zone().is_some() && local.refused_for(SILENT).is_some() {
-            return None;
-        }
-        Some((local.clone(), (row.id, row.fence)))
-    });
-    held.collect()
 }
 
 /// A state by which guards may be told what leases were extended.

@@ -13,28 +13,28 @@ use futures_util::{StreamExt, stream};
 use raft_store::Store;
 
 use crate::{
+    context::{LocalHost, NodeContext},
     errands::Errands,
-    host::{LocalHost, guarding},
-    root::StaffOptions,
-    routine::Turn,
+    host::guarding,
+    periodic::PeriodicTask,
 };
 
 /// Who is not known to be reached is asked for in each turn, the others in each of so many.
 const SELDOM: u64 = 6;
 
 #[derive(Default)]
-pub(crate) struct Finder {
+pub(super) struct Addresses {
     turns: u64,
     /// Questions to hosts: a provider that does not answer delays no other host.
     errands: Errands<HostId, ()>,
 }
 
-impl Turn for Finder {
+impl PeriodicTask for Addresses {
     const NAME: &str = "addresses";
     const EVERY: Duration = Duration::from_secs(10);
 
-    async fn take(&mut self, options: &StaffOptions) {
-        let state = options.store.view().state.clone();
+    async fn run(&mut self, context: &NodeContext) {
+        let state = context.store.view().state.clone();
         // Older nodes would stop at what is told here.
         if !state.has(Feature::GuestAddresses) {
             return;
@@ -42,15 +42,15 @@ impl Turn for Finder {
         let all = self.turns.is_multiple_of(SELDOM);
         self.turns += 1;
         self.errands.ended().await;
-        for host in options.driven() {
-            if guarding::held(&options.store, &state, &host).is_none() {
+        for host in context.driven() {
+            if guarding::held(&context.store, &state, &host).is_none() {
                 continue;
             }
             let here = state.instances_on(host.id).filter(|instance| has_network(instance));
             let wanted = here.filter(|instance| all || instance.addresses.is_empty());
             let guests: Vec<_> = wanted.cloned().collect();
             if !guests.is_empty() {
-                let store = options.store.clone();
+                let store = context.store.clone();
                 self.errands
                     .begin(host.id, async move { tell(&store, find(&host, guests).await).await });
             }
@@ -78,9 +78,9 @@ async fn find(host: &LocalHost, guests: Vec<Arc<Instance>>) -> Vec<Reached> {
     /// Questions at one time.
     const PARALLEL: usize = 8;
     /// How long a driver may take: an agent that hangs has five seconds.
-    const PATIENCE: Duration = Duration::from_secs(15);
+    const TIMEOUT: Duration = Duration::from_secs(15);
     let asked = stream::iter(guests).map(|instance| async move {
-        let answer = tokio::time::timeout(PATIENCE, host.driver.addresses(instance.vm)).await;
+        let answer = tokio::time::timeout(TIMEOUT, host.driver.addresses(instance.vm)).await;
         let mut addresses = answer.ok()?.ok()?;
         addresses.truncate(limit::ADDRESSES_MAX);
         let row = Reached { instance: instance.id, fence: instance.fence, addresses };

@@ -12,32 +12,32 @@ use newtype_uuid::GenericUuid;
 
 /// What a node has to do with a zone.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Part {
+pub(super) enum ZoneRole {
     /// It drives it.
     Drives,
     /// It asks for it once nobody has driven it for so long.
-    AsksAfter(Duration),
+    Standby(Duration),
     /// Another node drives it, or nobody may.
     None,
 }
 
 /// What `node` has to do with a host.
-pub(super) fn part(state: &State, host: &Host, node: NodeId) -> Part {
+pub(super) fn role(state: &State, host: &Host, node: NodeId) -> ZoneRole {
     /// Between two nodes that ask.
     const TURN: Duration = Duration::from_secs(2);
     /// Nodes that are gone or rent nothing do not hold the others up for ever.
     const TURNS_MAX: usize = 10;
     let provider = host.zone().and_then(|zone| state.providers.get(&zone.provider));
-    let Some((zone, provider)) = host.zone().zip(provider) else { return Part::None };
+    let Some((zone, provider)) = host.zone().zip(provider) else { return ZoneRole::None };
     if provider.is_on_hold(state) || provider.refusal.is_some() {
-        return Part::None;
+        return ZoneRole::None;
     }
     if host.is_reachable() {
-        return if host.node == node { Part::Drives } else { Part::None };
+        return if host.node == node { ZoneRole::Drives } else { ZoneRole::None };
     }
     let region: [&[u8]; 2] = [provider.id.as_untyped_uuid().as_bytes(), zone.region.as_bytes()];
     let before = turn(region, state.nodes.keys().copied(), node);
-    Part::AsksAfter(TURN * u32::try_from(before.min(TURNS_MAX)).unwrap_or(u32::MAX))
+    ZoneRole::Standby(TURN * u32::try_from(before.min(TURNS_MAX)).unwrap_or(u32::MAX))
 }
 
 /// How many of `nodes` ask for the zones of a region before `node` does.

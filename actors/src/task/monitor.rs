@@ -13,19 +13,16 @@ use domain::{
 use drivers::Usage;
 use futures_util::{StreamExt, stream};
 
-use super::Measured;
 use crate::{
-    health::wall_ms,
-    host::LocalHost,
+    context::{LocalHost, NodeContext, wall_ms},
     machine_load,
-    root::StaffOptions,
-    routine::Turn,
+    monitor::Measured,
+    periodic::PeriodicTask,
     series::{self, Sample, Step},
 };
 
-/// Measures.
 #[derive(Default)]
-pub(crate) struct Measuring {
+pub(super) struct Monitor {
     /// What was counted last, and when.
     counted: BTreeMap<Measured, (Instant, Usage)>,
     /// The last ten seconds that were measured.
@@ -33,19 +30,21 @@ pub(crate) struct Measuring {
     turns: u64,
 }
 
-impl Turn for Measuring {
+impl PeriodicTask for Monitor {
     const NAME: &str = "monitor";
     const EVERY: Duration = Duration::from_secs(10);
+    // The node flushes the history after this task has written its last samples.
+    const STOPS_GRACEFULLY: bool = true;
 
-    async fn take(&mut self, options: &StaffOptions) {
+    async fn run(&mut self, context: &NodeContext) {
         let at_s = wall_ms() / 1_000;
         let now = at_s / Step::Seconds10.seconds();
-        if now == self.last || options.hosts.is_empty() {
+        if now == self.last || context.hosts.is_empty() {
             return;
         }
         self.last = now;
-        let view = options.store.view();
-        let counted = count(&options.hosts, &view.state).await;
+        let view = context.store.view();
+        let counted = count(&context.hosts, &view.state).await;
         let mut samples = BTreeMap::new();
         let mut next = BTreeMap::new();
         for (of, host, at, usage) in counted {
@@ -61,21 +60,17 @@ impl Turn for Measuring {
             next.insert(of, (at, usage));
         }
         self.counted = next;
-        let (monitor, state) = (options.monitor.clone(), view.state.clone());
+        let (monitor, state) = (&context.monitor, &view.state);
         self.turns += 1;
         // Once an hour, and not at once: a node that has just begun may not know yet what there is.
         let sweeps = self.turns.is_multiple_of(360);
-        let written = tokio::task::spawn_blocking(move || {
-            monitor.note(at_s, samples);
-            monitor.write_some();
-            if sweeps
-                && let Err(error) =
-                    series::sweep(&monitor.directory, |file| is_wanted(&state, file))
-            {
-                tracing::warn!(%error, "cannot remove the usage history of deleted VMs; retrying in an hour");
-            }
-        });
-        let _ = written.await;
+        monitor.note(at_s, samples);
+        monitor.write_some();
+        if sweeps
+            && let Err(error) = series::sweep(&monitor.directory, |file| is_wanted(state, file))
+        {
+            tracing::warn!(%error, "cannot remove the usage history of deleted VMs; retrying in an hour");
+        }
     }
 }
 
@@ -96,11 +91,11 @@ async fn count(hosts: &[std::sync::Arc<LocalHost>], state: &State) -> Vec<Counte
     /// Questions at one time.
     const PARALLEL: usize = 16;
     /// How long a driver may take.
-    const PATIENCE: Duration = Duration::from_secs(5);
+    const TIMEOUT: Duration = Duration::from_secs(5);
     /// How long all of them may: the next turn is not to be late.
     const TURN: Duration = Duration::from_secs(8);
     let end = tokio::time::Instant::now() + TURN;
-    let machine = tokio::task::spawn_blocking(machine_load::usage).await.ok().flatten();
+    let machine = machine_load::usage();
     let mut counted = Vec::new();
     let mut guests = Vec::new();
     for local in hosts {
@@ -116,7 +111,7 @@ async fn count(hosts: &[std::sync::Arc<LocalHost>], state: &State) -> Vec<Counte
         );
     }
     let asked = stream::iter(guests).map(|(local, vm, host)| async move {
-        let usage = tokio::time::timeout(PATIENCE, local.driver.usage(vm)).await.ok()?.ok()?;
+        let usage = tokio::time::timeout(TIMEOUT, local.driver.usage(vm)).await.ok()?.ok()?;
         Some((Measured::Vm(vm), host, Instant::now(), usage))
     });
     let mut answers = asked.buffer_unordered(PARALLEL);

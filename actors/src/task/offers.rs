@@ -19,10 +19,10 @@ use raft_store::Store;
 use tokio::time::Instant;
 
 use crate::{
+    context::{LocalHost, NodeContext},
     errands::Errands,
-    host::{LocalHost, guarding, within},
-    root::StaffOptions,
-    routine::Turn,
+    host::{guarding, within},
+    periodic::PeriodicTask,
 };
 
 /// From one reading of a region to the next, and after one that failed.
@@ -44,21 +44,21 @@ struct Reading {
 }
 
 #[derive(Default)]
-pub(crate) struct OfferReader {
+pub(super) struct Offers {
     readings: BTreeMap<Key, Reading>,
     /// Those that are under way.
     errands: Errands<Key, Reading>,
 }
 
-impl Turn for OfferReader {
+impl PeriodicTask for Offers {
     const NAME: &str = "offers";
     const EVERY: Duration = Duration::from_secs(10);
 
-    async fn take(&mut self, options: &StaffOptions) {
-        let (store, state) = (&options.store, options.store.view().state.clone());
+    async fn run(&mut self, context: &NodeContext) {
+        let (store, state) = (&context.store, context.store.view().state.clone());
         // One zone of each region answers for all.
         let mut regions: BTreeMap<Key, Arc<LocalHost>> = BTreeMap::new();
-        for local in options.zones.all() {
+        for local in context.zones.all() {
             let host = guarding::held(store, &state, &local);
             if let Some(zone) = host.and_then(Host::zone) {
                 regions.entry((zone.provider, zone.region.clone())).or_insert(local);
@@ -128,7 +128,8 @@ async fn read(
     if old.is_some_and(is_same) {
         return again(INTERVAL);
     }
-    if !is_confirmed && let Some(why) = old.and_then(|old| doubt(&old.offers, &offers)) {
+    if !is_confirmed && let Some(why) = old.and_then(|old| suspicious_change(&old.offers, &offers))
+    {
         tracing::warn!(provider = %row.name, region, why, "the region's machine types or prices have changed a lot; keeping the old ones. If the change is right, accept it with `novacron provider update {}`", row.name);
         return Reading { doubted: Some(row.updated), ..again(INTERVAL) };
     }
@@ -147,7 +148,7 @@ async fn read(
 
 /// Why new offers are not believed, if they are not: a fifth of the machine types that could be rented cannot be any more,
 /// or the price of one has more than doubled or halved.
-fn doubt(old: &[Offer], new: &[Offer]) -> Option<String> {
+fn suspicious_change(old: &[Offer], new: &[Offer]) -> Option<String> {
     let prices = |offers: &[Offer]| -> BTreeMap<String, u64> {
         let priced = offers.iter().filter(|offer| offer.price_micros_per_hour > 0);
         priced.map(|offer| (offer.machine.clone(), offer.price_micros_per_hour)).collect()
@@ -187,7 +188,7 @@ mod tests {
     #[test]
     fn only_small_changes_are_taken_over_unseen() {
         let check = |old: &[u64], new: &[u64], doubted: Option<&str>| {
-            let found = doubt(&offers(old), &offers(new));
+            let found = suspicious_change(&offers(old), &offers(new));
             assert_eq!(found.as_deref(), doubted, "{old:?} to {new:?}");
         };
         check(&[], &[5], None);

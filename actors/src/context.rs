@@ -1,0 +1,100 @@
+//! The context that a node's actors and tasks share. It imports none of them.
+
+mod local_host;
+mod zones;
+
+use std::{
+    path::PathBuf,
+    sync::Arc,
+    time::{Duration, SystemTime, UNIX_EPOCH},
+};
+
+use domain::{alert::Severity, name::Name};
+use raft_store::Store;
+
+use crate::{files::ImageFiles, monitor::Monitor};
+pub use local_host::{FormerGuard, LocalHost};
+pub(crate) use zones::Refusals;
+pub use zones::{Clouds, LeaseRemaining, Zones};
+
+/// The store, hosts and configuration of one node.
+pub struct NodeContext {
+    /// The cluster's state.
+    pub store: Store,
+    /// The machines that this node drives.
+    pub hosts: Vec<Arc<LocalHost>>,
+    /// Creates the drivers of zones. Without it this node drives no zone.
+    pub clouds: Option<Arc<dyn Clouds>>,
+    /// The zones that this node drives.
+    pub zones: Zones,
+    /// Fencing agents for the hosts of any node.
+    pub agents: Arc<[FencingAgent]>,
+    /// The receivers that this node notifies while it leads.
+    pub receivers: Arc<[Receiver]>,
+    /// Returns the expiry of this node's certificate, Unix milliseconds. 0: unreadable.
+    pub certificate_until_wall_ms: Arc<dyn Fn() -> u64 + Send + Sync>,
+    /// The usage history of this node's hosts and their VMs.
+    pub monitor: Arc<Monitor>,
+    /// This node's copies of images.
+    pub images: Arc<ImageFiles>,
+    /// The data directory. The node reports how full its disk is.
+    pub directory: PathBuf,
+    /// The address that this node advertises to peers.
+    pub peer_address: String,
+    /// The address that this node advertises to clients.
+    pub api_address: String,
+    /// The limit of concurrent actions on the instances of one host.
+    pub parallel: usize,
+}
+
+impl NodeContext {
+    /// Returns the machines and zones that this node drives.
+    pub(crate) fn driven(&self) -> Vec<Arc<LocalHost>> {
+        self.hosts.iter().cloned().chain(self.zones.all()).collect()
+    }
+}
+
+/// A program that cuts the power of a host. It exits with 0 only after it has read it back as off.
+#[derive(Clone, Debug)]
+pub struct FencingAgent {
+    /// The host.
+    pub host: Name,
+    /// The program.
+    pub program: PathBuf,
+    /// The program's arguments.
+    pub arguments: Vec<String>,
+    /// The program is killed after this time.
+    pub timeout: Duration,
+}
+
+/// A receiver of notifications about alerts.
+#[derive(Clone)]
+pub struct Receiver {
+    /// Unique among the receivers in `cluster.toml`.
+    pub name: Name,
+    /// The format that it accepts.
+    pub kind: ReceiverKind,
+    /// The base URL of an Alertmanager, or the full URL of a webhook.
+    pub url: String,
+    /// A token for the `Authorization` header.
+    pub bearer: Option<String>,
+    /// Trusted certificates, PEM. Default: those of the machine.
+    pub authority: Option<String>,
+    /// Alerts below this severity are not sent.
+    pub min_severity: Severity,
+}
+
+/// The format of notifications.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ReceiverKind {
+    /// Prometheus' Alertmanager, API version 2.
+    Alertmanager,
+    /// Any endpoint that accepts JSON.
+    Webhook,
+}
+
+/// Returns the wall clock, Unix milliseconds.
+pub(crate) fn wall_ms() -> u64 {
+    let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
+    u64::try_from(since.as_millis()).unwrap_or(u64::MAX)
+}

@@ -1,0 +1,108 @@
+//! A host that this node drives, with its driver and its guard.
+
+use std::{
+    path::PathBuf,
+    sync::{
+        Arc, Mutex, PoisonError,
+        atomic::{AtomicBool, AtomicU64, Ordering},
+    },
+    time::Duration,
+};
+
+use domain::{
+    Fence,
+    host::Capacity,
+    id::{BootId, HostId},
+    name::Name,
+};
+use drivers::{Driver, Guard};
+use guard::since_boot;
+use tokio::time::Instant;
+
+/// A machine or a zone that this node drives.
+pub struct LocalHost {
+    /// The id, which is stored on the host.
+    pub id: HostId,
+    /// Unique in the cluster.
+    pub name: Name,
+    /// The current boot.
+    pub boot: BootId,
+    /// Capacity reserved for the machine itself.
+    pub reserved: Capacity,
+    /// Maps the machine's total capacity to the share that VMs may use.
+    pub offered: Box<dyn Fn(Capacity) -> Capacity + Send + Sync>,
+    /// The driver that runs the host's guests.
+    pub driver: Arc<dyn Driver>,
+    /// The guard that ends the guests when the lease expires.
+    pub guard: Option<Arc<dyn Guard>>,
+    /// The guard's socket, if the guard is a separate process. The driver must report the same path.
+    pub guard_socket: Option<PathBuf>,
+    /// The guard's deadline, nanoseconds since boot. 0: unknown.
+    pub held_until_ns: AtomicU64,
+    /// Start and reason of the current failure to drive the host.
+    pub refusal: Mutex<Option<(Instant, String)>>,
+    /// A previously configured guard that must be dismissed.
+    pub former_guard: Option<FormerGuard>,
+}
+
+impl LocalHost {
+    /// Records why this node cannot drive the host. `None` clears the reason.
+    pub(crate) fn note_refusal(&self, why: Option<String>) {
+        let mut refusal = self.refusal.lock().unwrap_or_else(PoisonError::into_inner);
+        let since = refusal.as_ref().map_or_else(Instant::now, |(since, _)| *since);
+        *refusal = why.map(|why| (since, why));
+    }
+
+    /// Returns why this node cannot drive the host, if that has lasted for at least `least`.
+    #[must_use]
+    pub fn refused_for(&self, least: Duration) -> Option<String> {
+        let refusal = self.refusal.lock().unwrap_or_else(PoisonError::into_inner);
+        refusal.as_ref().filter(|(since, _)| since.elapsed() >= least).map(|(_, why)| why.clone())
+    }
+
+    pub(crate) fn note_held(&self, until: Option<Duration>) {
+        let until_ns = until.map_or(0, |until| u64::try_from(until.as_nanos()).unwrap_or(u64::MAX));
+        self.held_until_ns.store(until_ns, Ordering::Relaxed);
+    }
+
+    /// Returns the time until the guard ends the guests unless the lease is renewed.
+    #[must_use]
+    pub fn held_for(&self) -> Option<Duration> {
+        let until_ns = self.held_until_ns.load(Ordering::Relaxed);
+        (until_ns > 0).then(|| Duration::from_nanos(until_ns).saturating_sub(since_boot()))
+    }
+}
+
+/// A guard that was removed from the host's configuration but still runs. It gets no renewals, so it would end guests after
+/// its last deadline.
+pub struct FormerGuard {
+    guard: Arc<dyn Guard>,
+    /// Deletes the record of this guard.
+    forget: Box<dyn Fn() + Send + Sync>,
+    is_told: AtomicBool,
+}
+
+impl FormerGuard {
+    /// Wraps `guard`. `forget` is called once the guard is dismissed.
+    #[must_use]
+    pub fn new(guard: Arc<dyn Guard>, forget: Box<dyn Fn() + Send + Sync>) -> FormerGuard {
+        FormerGuard { guard, forget, is_told: AtomicBool::new(false) }
+    }
+
+    /// Dismisses the guard once. Each renewal retries this, since the guard may be down.
+    pub(crate) async fn dismiss(&self, lease: Fence) {
+        if self.is_told.load(Ordering::Relaxed) {
+            return;
+        }
+        match self.guard.dismiss(lease.as_u64()).await {
+            Ok(()) => {
+                self.is_told.store(true, Ordering::Relaxed);
+                (self.forget)();
+                tracing::info!(
+                    "the previously configured guard was dismissed and no longer ends guests"
+                );
+            }
+            Err(error) => tracing::debug!(%error, "a former guard does not know that it is one"),
+        }
+    }
+}

@@ -1,0 +1,183 @@
+//! The trait of periodic tasks, and the actor that runs one. See docs/adr/0038-periodic-tasks.md.
+
+use std::{marker::PhantomData, sync::Arc, time::Duration};
+
+use futures_util::future::BoxFuture;
+use ractor::{Actor, ActorCell, ActorProcessingErr, ActorRef};
+use raft_store::until_turn;
+use telemetry::Present;
+use tokio::{
+    runtime::Handle,
+    sync::{oneshot, watch},
+    task::JoinError,
+};
+
+use crate::{
+    context::{NodeContext, wall_ms},
+    injected_panic,
+    metrics::{self, Wake},
+    supervision,
+};
+
+/// Background work at a fixed interval. `Default` creates the task, and recreates it after a failure.
+pub trait PeriodicTask: Default + Send + Sync + 'static {
+    /// The label in metrics and logs. Use the file's name; released names must not change.
+    const NAME: &str;
+    /// The interval. Runs start at multiples of it on the wall clock, and never overlap.
+    const EVERY: Duration;
+    /// The nodes that run the task.
+    const ON: On = On::EveryNode;
+    /// Whether each run gets its own thread, on which it may block or compute. Futures that it spawns do not.
+    const OWN_THREAD: bool = true;
+    /// Whether a stopping node waits for the current run. Otherwise it cancels the run at the next `await`.
+    const STOPS_GRACEFULLY: bool = false;
+
+    /// Runs the task once. It logs its failures; the next run retries.
+    fn run(&mut self, context: &NodeContext) -> impl Future<Output = ()> + Send;
+}
+
+/// The nodes that run a task.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum On {
+    /// Every node, with or without a quorum.
+    EveryNode,
+    /// The leader, right after it has committed a tick: `store.view()` is then as fresh as a linearizable read. Ticks are one
+    /// second apart. The task is dropped when the node stops leading, and recreated for each term.
+    Leader,
+}
+
+/// The leader actor sends its term after each committed tick, and `None` when this node stops leading.
+pub(crate) type Ticks = watch::Sender<Option<u64>>;
+
+type Started = BoxFuture<'static, Result<ActorCell, String>>;
+
+/// A [`PeriodicTask`] as an entry of a list.
+#[derive(Clone, Copy)]
+pub struct Task {
+    /// See [`PeriodicTask::NAME`].
+    pub name: &'static str,
+    /// See [`PeriodicTask::EVERY`].
+    pub every: Duration,
+    /// See [`PeriodicTask::ON`].
+    pub on: On,
+    pub(crate) stops_gracefully: bool,
+    pub(crate) start: fn(Arc<NodeContext>, &Ticks, ActorCell) -> Started,
+}
+
+impl Task {
+    /// Returns the entry for `T`.
+    #[must_use]
+    pub const fn of<T: PeriodicTask>() -> Task {
+        // An actor that waits for a tick does not see a request to stop.
+        const { assert!(!(T::STOPS_GRACEFULLY && matches!(T::ON, On::Leader))) };
+        let (stops_gracefully, start) = (T::STOPS_GRACEFULLY, PeriodicActor::<T>::start);
+        Task { name: T::NAME, every: T::EVERY, on: T::ON, stops_gracefully, start }
+    }
+}
+
+struct PeriodicActor<T> {
+    _present: Present,
+    task: PhantomData<T>,
+}
+
+struct Runner<T> {
+    /// `None` before the first run.
+    task: Option<T>,
+    context: Arc<NodeContext>,
+    ticks: watch::Receiver<Option<u64>>,
+    /// The term and the number of the interval in which a task on the leader ran last.
+    last_run: Option<(u64, u128)>,
+}
+
+impl<T: PeriodicTask> PeriodicActor<T> {
+    fn start(context: Arc<NodeContext>, ticks: &Ticks, supervisor: ActorCell) -> Started {
+        let actor = PeriodicActor::<T> { _present: metrics::at_work(T::NAME), task: PhantomData };
+        let runner = Runner { task: None, context, ticks: ticks.subscribe(), last_run: None };
+        Box::pin(supervision::spawn(actor, runner, supervisor))
+    }
+}
+
+impl<T: PeriodicTask> Actor for PeriodicActor<T> {
+    type Msg = Wake;
+    type State = Runner<T>;
+    type Arguments = Runner<T>;
+
+    async fn pre_start(
+        &self,
+        me: ActorRef<Wake>,
+        runner: Runner<T>,
+    ) -> Result<Runner<T>, ActorProcessingErr> {
+        me.cast(Wake::now())?;
+        Ok(runner)
+    }
+
+    async fn handle(
+        &self,
+        me: ActorRef<Wake>,
+        wake: Wake,
+        runner: &mut Runner<T>,
+    ) -> Result<(), ActorProcessingErr> {
+        wake.taken(T::NAME);
+        match T::ON {
+            On::EveryNode => {
+                runner.run().await?;
+                me.send_after(until_turn(T::EVERY, wall_ms()), Wake::now);
+            }
+            On::Leader => {
+                runner.await_tick().await?;
+                runner.run().await?;
+                me.cast(Wake::now())?;
+            }
+        }
+        Ok(())
+    }
+}
+
+impl<T: PeriodicTask> Runner<T> {
+    /// Waits for the first tick of a new interval or term. Drops the task when its term ends.
+    async fn await_tick(&mut self) -> Result<(), watch::error::RecvError> {
+        // A tick from before this call may be old: the node may have been cut off since.
+        let mut is_fresh = false;
+        loop {
+            let term = *self.ticks.borrow_and_update();
+            if self.last_run.is_some_and(|(last_term, _)| Some(last_term) != term) {
+                (self.task, self.last_run) = (None, None);
+            }
+            let now = term.map(|term| (term, u128::from(wall_ms()) / T::EVERY.as_millis()));
+            if is_fresh && now != self.last_run {
+                self.last_run = now;
+                return Ok(());
+            }
+            self.ticks.changed().await?;
+            is_fresh = true;
+        }
+    }
+
+    async fn run(&mut self) -> Result<(), JoinError> {
+        injected_panic::may_panic();
+        if T::OWN_THREAD {
+            let task = self.task.take().unwrap_or_default();
+            self.task = Some(run_on_thread(task, self.context.clone()).await?);
+        } else {
+            self.task.get_or_insert_default().run(&self.context).await;
+        }
+        Ok(())
+    }
+}
+
+/// Polls one run on a blocking thread, so that it cannot occupy the runtime's workers. Dropping the future cancels the run.
+async fn run_on_thread<T: PeriodicTask>(
+    mut task: T,
+    context: Arc<NodeContext>,
+) -> Result<T, JoinError> {
+    let (_cancel_on_drop, cancelled) = oneshot::channel::<()>();
+    let run = async move {
+        tokio::select! {
+            biased;
+            _ = cancelled => {}
+            () = task.run(&context) => {}
+        }
+        task
+    };
+    tokio::task::spawn_blocking(|| Handle::current().block_on(run)).await
+}

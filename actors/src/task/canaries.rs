@@ -1,0 +1,37 @@
+//! Creates and deletes canaries. The state says which host is next.
+
+use std::time::Duration;
+
+use domain::{
+    canary::CanaryCommand,
+    envelope::Command,
+    id::{OperationId, VmId},
+};
+use newtype_uuid::GenericUuid;
+
+use crate::{
+    context::NodeContext,
+    periodic::{On, PeriodicTask},
+};
+
+#[derive(Default)]
+pub(super) struct Canaries;
+
+impl PeriodicTask for Canaries {
+    const NAME: &str = "canaries";
+    const EVERY: Duration = Duration::from_secs(1);
+    const ON: On = On::Leader;
+
+    async fn run(&mut self, NodeContext { store, .. }: &NodeContext) {
+        let Some(host) = store.view().state.canary_turn() else { return };
+        let (vm, operation) = (uuid::Uuid::now_v7(), uuid::Uuid::now_v7());
+        let turn = CanaryCommand::Turn {
+            host,
+            vm: VmId::from_untyped_uuid(vm),
+            operation: OperationId::from_untyped_uuid(operation),
+        };
+        if let Err(error) = store.propose_as_node(Command::Canary(turn)).await {
+            tracing::warn!(%error, "cannot create or delete a canary; retrying");
+        }
+    }
+}

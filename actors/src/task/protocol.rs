@@ -1,0 +1,43 @@
+//! Raises the cluster's protocol as soon as every member supports a newer one.
+
+use std::time::Duration;
+
+use domain::{
+    cluster::{ClusterCommand, PROTOCOL_VERSION},
+    envelope::Command,
+};
+
+use crate::{
+    context::NodeContext,
+    periodic::{On, PeriodicTask},
+};
+
+#[derive(Default)]
+pub(super) struct Protocol;
+
+impl PeriodicTask for Protocol {
+    const NAME: &str = "protocol";
+    const EVERY: Duration = Duration::from_secs(1);
+    const ON: On = On::Leader;
+
+    async fn run(&mut self, NodeContext { store, .. }: &NodeContext) {
+        let (now, to) = {
+            let state = &store.view().state;
+            // A leader that is older than all others does not know what it would be asking for.
+            (state.protocol_version, state.protocol_common().min(PROTOCOL_VERSION))
+        };
+        if to <= now {
+            return;
+        }
+        match store.propose_as_node(Command::Cluster(ClusterCommand::Raise { to })).await {
+            Ok(_) => tracing::info!(
+                from = now,
+                to,
+                "all nodes support a newer protocol; the cluster uses it now"
+            ),
+            Err(error) => {
+                tracing::warn!(%error, from = now, to, "cannot raise the cluster's protocol; retrying")
+            }
+        }
+    }
+}

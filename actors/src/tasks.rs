@@ -1,0 +1,24 @@
+//! The list of periodic tasks.
+//!
+//! To add one, write `task/backup_policies.rs` with a type `BackupPolicies` that implements
+//! [`PeriodicTask`](crate::PeriodicTask), and add its `mod` line here.
+
+pub use task::TASKS;
+
+#[path = "task"]
+mod task {
+    mod addresses;
+    mod alerts;
+    mod canaries;
+    mod health;
+    mod image_replicas;
+    mod lease_renewal;
+    mod monitor;
+    mod offers;
+    mod protocol;
+
+    use crate::periodic::Task;
+
+    /// All periodic tasks. `build.rs` generates one entry for each module above, such as `Task::of::<alerts::Alerts>()`.
+    pub const TASKS: &[Task] = &include!(concat!(env!("OUT_DIR"), "/tasks.rs"));
+}
