@@ -8,17 +8,15 @@ mod place;
 use std::{sync::Arc, time::Duration};
 
 use domain::{cluster::ClusterCommand, envelope::Command};
-use ractor::{Actor, ActorCell, ActorProcessingErr, ActorRef};
+use ractor::ActorProcessingErr;
 use raft_store::{Consistency, Store, until_turn};
-use telemetry::Present;
 use tokio::time::Instant;
 
 use crate::{
     context::{NodeContext, wall_ms},
     injected_panic,
-    metrics::{self, Wake},
     periodic::Ticks,
-    supervision,
+    stepper::Stepper,
 };
 use fencing::Fencers;
 use membership::Observer;
@@ -27,13 +25,7 @@ use place::Placer;
 /// From one beat to the next.
 const INTERVAL: Duration = Duration::from_secs(1);
 
-pub(crate) const NAME: &str = "leader";
-
 pub(crate) struct Leader {
-    _present: Present,
-}
-
-pub(crate) struct LeaderState {
     context: Arc<NodeContext>,
     ticks: Ticks,
     duties: Duties,
@@ -49,39 +41,16 @@ struct Duties {
 }
 
 impl Leader {
-    pub(crate) async fn start(
-        context: Arc<NodeContext>,
-        ticks: Ticks,
-        supervisor: ActorCell,
-    ) -> Result<ActorCell, String> {
-        let state =
-            LeaderState { context, ticks, duties: Duties::default(), next_beat: Instant::now() };
-        supervision::spawn(Leader { _present: metrics::at_work(NAME) }, state, supervisor).await
+    pub(crate) fn new(context: Arc<NodeContext>, ticks: Ticks) -> Leader {
+        Leader { context, ticks, duties: Duties::default(), next_beat: Instant::now() }
     }
 }
 
-impl Actor for Leader {
-    type Msg = Wake;
-    type State = LeaderState;
-    type Arguments = LeaderState;
+impl Stepper for Leader {
+    const NAME: &str = "leader";
 
-    async fn pre_start(
-        &self,
-        me: ActorRef<Wake>,
-        state: LeaderState,
-    ) -> Result<LeaderState, ActorProcessingErr> {
-        me.cast(Wake::now())?;
-        Ok(state)
-    }
-
-    /// One round for each message; the next message comes from here.
-    async fn handle(
-        &self,
-        me: ActorRef<Wake>,
-        wake: Wake,
-        LeaderState { context, ticks, duties, next_beat }: &mut LeaderState,
-    ) -> Result<(), ActorProcessingErr> {
-        wake.taken(NAME);
+    async fn step(&mut self) -> Result<Duration, ActorProcessingErr> {
+        let Leader { context, ticks, duties, next_beat } = self;
         let begun = Instant::now();
         injected_panic::may_panic();
         let store = &context.store;
@@ -108,8 +77,7 @@ impl Actor for Leader {
         let news = views.wait_for(|view| view.happened() != seen);
         let _ = tokio::time::timeout_at(wake, news).await;
         tokio::time::sleep_until(begun + duties.placer.pause()).await;
-        me.cast(Wake::now())?;
-        Ok(())
+        Ok(Duration::ZERO)
     }
 }
 

@@ -28,6 +28,7 @@ mod periodic;
 mod reporter;
 mod root;
 mod series;
+mod stepper;
 mod supervision;
 mod tasks;
 mod zones;

@@ -12,31 +12,16 @@ use domain::{
     operation::{Class, Kind, Operation, Status, Subject},
     table::Row,
 };
-use ractor::{Actor, ActorCell, ActorProcessingErr, ActorRef};
+use ractor::ActorProcessingErr;
 use raft_store::{Store, View};
-use telemetry::{Present, trace::Span};
+use telemetry::trace::Span;
 
-use crate::{
-    metrics::{self, Wake},
-    supervision,
-};
+use crate::{metrics, stepper::Stepper};
 
-pub(crate) const NAME: &str = "chronicle";
 /// Least time between two looks: many changes then share one.
 const PAUSE: Duration = Duration::from_millis(50);
 
 pub(crate) struct OperationLog {
-    _present: Present,
-}
-
-impl OperationLog {
-    pub(crate) async fn start(store: Store, supervisor: ActorCell) -> Result<ActorCell, String> {
-        supervision::spawn(OperationLog { _present: metrics::at_work(NAME) }, store, supervisor)
-            .await
-    }
-}
-
-pub(crate) struct Cursor {
     store: Store,
     /// What was read up to here.
     read: Arc<View>,
@@ -53,36 +38,16 @@ struct Told {
     source: Option<Name>,
 }
 
-impl Actor for OperationLog {
-    type Msg = Wake;
-    type State = Cursor;
-    type Arguments = Store;
+impl Stepper for OperationLog {
+    const NAME: &str = "chronicle";
 
-    async fn pre_start(
-        &self,
-        me: ActorRef<Wake>,
-        store: Store,
-    ) -> Result<Cursor, ActorProcessingErr> {
-        me.cast(Wake::now())?;
-        Ok(Cursor { read: store.view(), store, told: None })
-    }
-
-    /// One look for each message; the next message comes from here.
-    async fn handle(
-        &self,
-        me: ActorRef<Wake>,
-        wake: Wake,
-        cursor: &mut Cursor,
-    ) -> Result<(), ActorProcessingErr> {
-        wake.taken(NAME);
-        let mut views = cursor.store.views();
+    async fn step(&mut self) -> Result<Duration, ActorProcessingErr> {
+        let mut views = self.store.views();
         let view = views.borrow_and_update().clone();
         let seen = view.happened();
-        cursor.follow(view);
+        self.follow(view);
         let _ = views.wait_for(|view| view.happened() != seen).await;
-        tokio::time::sleep(PAUSE).await;
-        me.cast(Wake::now())?;
-        Ok(())
+        Ok(PAUSE)
     }
 }
 
@@ -104,7 +69,11 @@ fn driver(state: &State, host: HostId) -> Option<Name> {
     Some(state.hosts.get(&host)?.driver.clone())
 }
 
-impl Cursor {
+impl OperationLog {
+    pub(crate) fn new(store: Store) -> OperationLog {
+        OperationLog { read: store.view(), store, told: None }
+    }
+
     fn follow(&mut self, view: Arc<View>) {
         let (from, upto): (Revision, Revision) = (self.read.revision(), view.revision());
         if from == upto {

@@ -1,11 +1,10 @@
 //! The trait of periodic tasks, and the actor that runs one. See docs/adr/0038-periodic-tasks.md.
 
-use std::{marker::PhantomData, sync::Arc, time::Duration};
+use std::{sync::Arc, time::Duration};
 
 use futures_util::future::BoxFuture;
-use ractor::{Actor, ActorCell, ActorProcessingErr, ActorRef};
+use ractor::{ActorCell, ActorProcessingErr};
 use raft_store::until_turn;
-use telemetry::Present;
 use tokio::{
     runtime::Handle,
     sync::{oneshot, watch},
@@ -15,8 +14,7 @@ use tokio::{
 use crate::{
     context::{NodeContext, wall_ms},
     injected_panic,
-    metrics::{self, Wake},
-    supervision,
+    stepper::Stepper,
 };
 
 /// Background work at a fixed interval. `Default` creates the task, and recreates it after a failure.
@@ -70,17 +68,21 @@ impl Task {
     pub const fn of<T: PeriodicTask>() -> Task {
         // An actor that waits for a tick does not see a request to stop.
         const { assert!(!(T::STOPS_GRACEFULLY && matches!(T::ON, On::Leader))) };
-        let (stops_gracefully, start) = (T::STOPS_GRACEFULLY, PeriodicActor::<T>::start);
-        Task { name: T::NAME, every: T::EVERY, on: T::ON, stops_gracefully, start }
+        Task {
+            name: T::NAME,
+            every: T::EVERY,
+            on: T::ON,
+            stops_gracefully: T::STOPS_GRACEFULLY,
+            start: |context, ticks, root| {
+                let ticks = ticks.subscribe();
+                let actor = PeriodicActor::<T> { task: None, context, ticks, last_run: None };
+                Box::pin(actor.start(root))
+            },
+        }
     }
 }
 
 struct PeriodicActor<T> {
-    _present: Present,
-    task: PhantomData<T>,
-}
-
-struct Runner<T> {
     /// `None` before the first run.
     task: Option<T>,
     context: Arc<NodeContext>,
@@ -89,51 +91,25 @@ struct Runner<T> {
     last_run: Option<(u64, u128)>,
 }
 
-impl<T: PeriodicTask> PeriodicActor<T> {
-    fn start(context: Arc<NodeContext>, ticks: &Ticks, supervisor: ActorCell) -> Started {
-        let actor = PeriodicActor::<T> { _present: metrics::at_work(T::NAME), task: PhantomData };
-        let runner = Runner { task: None, context, ticks: ticks.subscribe(), last_run: None };
-        Box::pin(supervision::spawn(actor, runner, supervisor))
-    }
-}
+impl<T: PeriodicTask> Stepper for PeriodicActor<T> {
+    const NAME: &str = T::NAME;
 
-impl<T: PeriodicTask> Actor for PeriodicActor<T> {
-    type Msg = Wake;
-    type State = Runner<T>;
-    type Arguments = Runner<T>;
-
-    async fn pre_start(
-        &self,
-        me: ActorRef<Wake>,
-        runner: Runner<T>,
-    ) -> Result<Runner<T>, ActorProcessingErr> {
-        me.cast(Wake::now())?;
-        Ok(runner)
-    }
-
-    async fn handle(
-        &self,
-        me: ActorRef<Wake>,
-        wake: Wake,
-        runner: &mut Runner<T>,
-    ) -> Result<(), ActorProcessingErr> {
-        wake.taken(T::NAME);
-        match T::ON {
-            On::EveryNode => {
-                runner.run().await?;
-                me.send_after(until_turn(T::EVERY, wall_ms()), Wake::now);
-            }
-            On::Leader => {
-                runner.await_tick().await?;
-                runner.run().await?;
-                me.cast(Wake::now())?;
-            }
+    async fn step(&mut self) -> Result<Duration, ActorProcessingErr> {
+        if T::ON == On::Leader {
+            self.await_tick().await?;
         }
-        Ok(())
+        injected_panic::may_panic();
+        if T::OWN_THREAD {
+            let task = self.task.take().unwrap_or_default();
+            self.task = Some(run_on_thread(task, self.context.clone()).await?);
+        } else {
+            self.task.get_or_insert_default().run(&self.context).await;
+        }
+        Ok(if T::ON == On::Leader { Duration::ZERO } else { until_turn(T::EVERY, wall_ms()) })
     }
 }
 
-impl<T: PeriodicTask> Runner<T> {
+impl<T: PeriodicTask> PeriodicActor<T> {
     /// Waits for the first tick of a new interval or term. Drops the task when its term ends.
     async fn await_tick(&mut self) -> Result<(), watch::error::RecvError> {
         // A tick from before this call may be old: the node may have been cut off since.
@@ -151,17 +127,6 @@ impl<T: PeriodicTask> Runner<T> {
             self.ticks.changed().await?;
             is_fresh = true;
         }
-    }
-
-    async fn run(&mut self) -> Result<(), JoinError> {
-        injected_panic::may_panic();
-        if T::OWN_THREAD {
-            let task = self.task.take().unwrap_or_default();
-            self.task = Some(run_on_thread(task, self.context.clone()).await?);
-        } else {
-            self.task.get_or_insert_default().run(&self.context).await;
-        }
-        Ok(())
     }
 }
 

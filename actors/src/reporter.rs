@@ -9,19 +9,14 @@ use domain::{
     instance::{InstanceCommand, Report},
     limit,
 };
-use ractor::{Actor, ActorCell, ActorProcessingErr, ActorRef};
+use ractor::ActorProcessingErr;
 use raft_store::{ProposeError, Store};
-use telemetry::Present;
 use tokio::{
     sync::{Mutex, mpsc, oneshot},
     time::Instant,
 };
 
-use crate::{
-    injected_panic,
-    metrics::{self, Wake},
-    supervision,
-};
+use crate::{injected_panic, stepper::Stepper};
 
 /// Reports that may wait; who reports more waits too.
 const QUEUE: usize = 4 * limit::BATCH_MAX;
@@ -53,44 +48,15 @@ impl Reporter {
         self.queue.send((report, reply)).await.map_err(|_| gone())?;
         answer.await.map_err(|_| gone())?
     }
-
-    pub(crate) async fn start(self, supervisor: ActorCell) -> Result<ActorCell, String> {
-        supervision::spawn(ReportingActor { _present: metrics::at_work(NAME) }, self, supervisor)
-            .await
-    }
 }
 
-pub(crate) const NAME: &str = "reporter";
+impl Stepper for Reporter {
+    const NAME: &str = "reporter";
 
-struct ReportingActor {
-    _present: Present,
-}
-
-impl Actor for ReportingActor {
-    type Msg = Wake;
-    type State = Reporter;
-    type Arguments = Reporter;
-
-    async fn pre_start(
-        &self,
-        me: ActorRef<Wake>,
-        reporter: Reporter,
-    ) -> Result<Reporter, ActorProcessingErr> {
-        me.cast(Wake::now())?;
-        Ok(reporter)
-    }
-
-    /// One batch for each message; the next message comes from here.
-    async fn handle(
-        &self,
-        me: ActorRef<Wake>,
-        wake: Wake,
-        reporter: &mut Reporter,
-    ) -> Result<(), ActorProcessingErr> {
-        wake.taken(NAME);
+    async fn step(&mut self) -> Result<Duration, ActorProcessingErr> {
         let mut batch = Vec::new();
         {
-            let mut queued = reporter.queued.lock().await;
+            let mut queued = self.queued.lock().await;
             queued.recv_many(&mut batch, limit::BATCH_MAX).await;
         }
         if !batch.is_empty() {
@@ -98,14 +64,13 @@ impl Actor for ReportingActor {
             let begun = Instant::now();
             let (reports, replies): (Vec<Report>, Vec<Reply>) = batch.into_iter().unzip();
             let command = Command::Instance(InstanceCommand::Report(reports));
-            let answer = reporter.store.propose_as_node(command).await;
+            let answer = self.store.propose_as_node(command).await;
             let answer = answer.map(|outcome| outcome.revision);
             for reply in replies {
                 let _ = reply.send(answer.clone());
             }
             tokio::time::sleep_until(begun + PAUSE).await;
         }
-        me.cast(Wake::now())?;
-        Ok(())
+        Ok(Duration::ZERO)
     }
 }

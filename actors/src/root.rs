@@ -9,11 +9,12 @@ use tokio::sync::watch;
 use crate::{
     context::NodeContext,
     host::{self, HostActor},
-    leader::{self, Leader},
+    leader::Leader,
     metrics,
-    operation_log::{self, OperationLog},
+    operation_log::OperationLog,
     periodic::{Task, Ticks},
-    reporter::{self, Reporter},
+    reporter::Reporter,
+    stepper::Stepper,
     supervision::{Failures, ended},
     tasks::TASKS,
     zones::{self, ZoneSupervisor},
@@ -60,11 +61,9 @@ impl ActorSystem {
 /// Lists the root's children. Hosts and zones stop gracefully, so that they report the results of their driver calls.
 fn children(context: &NodeContext) -> Vec<Child> {
     let mut children = vec![
-        Child::new(reporter::NAME, |with| with.reporter.start(with.root)),
-        Child::new(leader::NAME, |with| Leader::start(with.context, with.ticks, with.root)),
-        Child::new(operation_log::NAME, |with| {
-            OperationLog::start(with.context.store.clone(), with.root)
-        }),
+        Child::stepper(|with| with.reporter),
+        Child::stepper(|with| Leader::new(with.context, with.ticks)),
+        Child::stepper(|with| OperationLog::new(with.context.store.clone())),
     ];
     children.extend(TASKS.iter().copied().map(Child::task));
     if context.clouds.is_some() {
@@ -117,6 +116,10 @@ impl Child {
         let start: Box<Start> = Box::new(move |arguments| Box::pin(start(arguments)));
         let (name, failures) = (kind.to_owned(), Failures::default());
         Child { kind, name, stops_gracefully: false, start, actor: None, failures }
+    }
+
+    fn stepper<S: Stepper>(new: fn(Arguments) -> S) -> Child {
+        Child::new(S::NAME, move |with| new(with.clone()).start(with.root))
     }
 
     fn task(task: Task) -> Child {
