@@ -20,6 +20,7 @@ mod contact;
 mod dashboard;
 mod described;
 mod desk;
+mod digests;
 mod disks;
 mod docs;
 mod doctor;
