@@ -16,51 +16,31 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use protox::prost_reflect::{DescriptorPool, prost_types::FileDescriptorProto};
+use protox::prost_reflect::DescriptorPool;
+
+use fields::comment;
 
 /// What never leaves the cluster.
 const INTERNAL: &[&str] = &["novacron/peer/v1/peer.proto", "novacron/driver/v1/driver.proto"];
+/// The folder of the public API. Every .proto file in it is compiled.
+const API: &str = "novacron/v1";
 /// Part of the public API that REST cannot carry: streams from the client.
-const STREAMS: &[&str] = &["novacron/v1/stream.proto"];
-const API: &[&str] = &[
-    "novacron/v1/vm.proto",
-    "novacron/v1/volume.proto",
-    "novacron/v1/pool.proto",
-    "novacron/v1/snapshot.proto",
-    "novacron/v1/operation.proto",
-    "novacron/v1/lock.proto",
-    "novacron/v1/migration_policy.proto",
-    "novacron/v1/alert.proto",
-    "novacron/v1/monitoring.proto",
-    "novacron/v1/infrastructure.proto",
-    "novacron/v1/provider.proto",
-    "novacron/v1/secret.proto",
-    "novacron/v1/admin.proto",
-    "novacron/v1/session.proto",
-    "novacron/v1/issuer.proto",
-    "novacron/v1/search.proto",
-    "novacron/v1/cluster.proto",
-    "novacron/v1/event.proto",
-];
+const STREAMS: &str = "stream.proto";
 const PACKAGE: &str = "novacron.v1";
 /// Written by hand in `src/shared.rs`.
 const WATCH_RESPONSE: &str = "WatchResponse";
-/// Who sees only a part of an event gets copies of its changes, and few changes have more than one of these.
-const BOXED: &[&str] = &["vm", "operation", "host", "image", "lock", "alert"];
 
 fn main() -> Result<(), Box<dyn Error>> {
     let root = PathBuf::from(env::var("CARGO_MANIFEST_DIR")?).join("proto");
     let out = PathBuf::from(env::var("OUT_DIR")?);
+    println!("cargo:rerun-if-changed={}", root.display());
     internal(&root)?;
     api(&root, &out)
 }
 
-fn compiler(root: &Path, files: &[&str]) -> Result<protox::Compiler, Box<dyn Error>> {
+fn compiler(root: &Path, files: &[impl AsRef<Path>]) -> Result<protox::Compiler, Box<dyn Error>> {
     let mut compiler = protox::Compiler::new([root])?;
     compiler.include_imports(true).include_source_info(true).open_files(files)?;
-    for file in compiler.files().filter_map(|file| file.path()) {
-        println!("cargo:rerun-if-changed={}", file.display());
-    }
     Ok(compiler)
 }
 
@@ -70,18 +50,34 @@ fn internal(root: &Path) -> Result<(), Box<dyn Error>> {
     Ok(())
 }
 
+/// The .proto files of the public API, sorted so that every build generates the same code.
+fn api_files(root: &Path) -> Result<Vec<PathBuf>, Box<dyn Error>> {
+    let mut files = Vec::new();
+    for entry in fs::read_dir(root.join(API))? {
+        files.push(Path::new(API).join(entry?.file_name()));
+    }
+    files.retain(|file| file.extension().is_some_and(|extension| extension == "proto"));
+    files.sort();
+    Ok(files)
+}
+
 fn api(root: &Path, out: &Path) -> Result<(), Box<dyn Error>> {
     use rest_over_grpc::build::{DescriptorOptions, Generator, OpenApiInfo, ServiceDefinition};
-    let mut all = compiler(root, &[API, STREAMS].concat())?;
+    let mut files = api_files(root)?;
+    let mut all = compiler(root, &files)?;
     let code = tonic_prost_build::configure().btree_map(".").extern_path(
         format!(".{PACKAGE}.{WATCH_RESPONSE}"),
         format!("crate::v1::{WATCH_RESPONSE}"),
     );
-    BOXED
-        .iter()
-        .fold(code, |code, field| code.boxed(format!(".{PACKAGE}.Change.{field}")))
+    // Filtered events copy their changes, and few changes contain more than one object.
+    let change = all.descriptor_pool().get_message_by_name(&format!("{PACKAGE}.Change"));
+    let change = change.ok_or("event.proto declares no message `Change`")?;
+    let objects = change.fields().filter(|field| field.kind().as_message().is_some());
+    objects
+        .fold(code, |code, field| code.boxed(format!(".{}", field.full_name())))
         .compile_fds(all.file_descriptor_set())?;
-    let compiler = compiler(root, API)?;
+    files.retain(|file| !file.ends_with(STREAMS));
+    let compiler = compiler(root, &files)?;
     // Encoded by the compiler: prost's own types drop the HTTP annotations.
     let descriptors = compiler.encode_file_descriptor_set();
     pbjson_build::Builder::new()
@@ -114,23 +110,12 @@ fn openapi(pool: &DescriptorPool, out: &Path) -> Result<(), Box<dyn Error>> {
         json!({"bearer": {"type": "http", "scheme": "bearer"}});
     document["security"] = json!([{"bearer": []}]);
     for message in pool.all_messages() {
-        let file = message.parent_file_descriptor_proto();
-        let Some(schema) = document["components"]["schemas"].get_mut(message.full_name()) else {
-            continue;
-        };
-        if let Some(text) = comment(file, message.path()) {
-            schema["description"] = text.into();
-        }
-        for field in message.fields() {
-            let property = schema["properties"].get_mut(field.json_name());
-            if let (Some(property), Some(text)) = (property, comment(file, field.path())) {
-                property["description"] = text.into();
-            }
+        if let Some(schema) = document["components"]["schemas"].get_mut(message.full_name()) {
+            fields::describe(&message, schema)?;
         }
     }
-    fields::complete(&mut document["components"]["schemas"])?;
     let mut methods = HashMap::new();
-    for service in pool.services().filter(|service| service.package_name() == PACKAGE) {
+    for service in access::services(pool) {
         for method in service.methods() {
             methods.insert(method.name().to_owned(), method);
         }
@@ -161,12 +146,4 @@ fn openapi(pool: &DescriptorPool, out: &Path) -> Result<(), Box<dyn Error>> {
     }
     fs::write(out.join("openapi.json"), serde_json::to_string_pretty(&document)?)?;
     Ok(())
-}
-
-/// The comment before the element at `path`.
-fn comment(file: &FileDescriptorProto, path: &[i32]) -> Option<String> {
-    let locations = &file.source_code_info.as_ref()?.location;
-    let location = locations.iter().find(|location| location.path == path)?;
-    let lines = location.leading_comments.as_deref()?.lines().map(str::trim);
-    Some(lines.collect::<Vec<_>>().join(" ").trim().to_owned()).filter(|text| !text.is_empty())
 }

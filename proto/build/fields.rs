@@ -1,90 +1,49 @@
-//! What the OpenAPI document says of fields beyond their types: which are always there, and which hold one of a few words.
-//! Clients whose types are generated from it cannot forget a state.
+//! Adds comments and the options of field.proto to the schemas of the OpenAPI document.
 
 use std::error::Error;
 
+use protox::prost_reflect::{FieldDescriptor, MessageDescriptor, prost_types::FileDescriptorProto};
 use serde_json::{Value, json};
 
-/// Fields whose comments list the words that they hold.
-const LISTED: &[&str] = &[
-    "Alert.of",
-    "Alert.severity",
-    "Alert.state",
-    "Alert.told",
-    "AlertRule.severity",
-    "AlertRule.test",
-    "Change.kind",
-    "CreateCredentialRequest.role",
-    "Credential.role",
-    "Host.ended",
-    "Host.fencing",
-    "Host.schedule",
-    "Host.status",
-    "ImageFile.part",
-    "Member.role",
-    "MigrationPolicy.whenSilent",
-    "Node.role",
-    "Operation.class",
-    "Operation.kind",
-    "Operation.status",
-    "PlacementRules.scoring",
-    "PlannedVm.action",
-    "PlannedVm.takes",
-    "Queue.class",
-    "Queue.urgency",
-    "Session.role",
-    "Token.status",
-    "Vm.phase",
-    "VmSpec.failover",
-    "VmSpec.runPolicy",
-];
-
-/// Fields that each message of this kind has. All others are left out while they have their default.
-const REQUIRED: &[(&str, &[&str])] = &[
-    ("Alert", &["of", "rule", "severity", "state"]),
-    ("Change", &["kind", "object", "verb"]),
-    ("Cluster", &["answeredBy", "id", "name", "revision"]),
-    ("Credential", &["id", "name", "role"]),
-    ("Event", &["at", "revision"]),
-    ("FieldViolation", &["description", "field"]),
-    ("Host", &["etag", "id", "name", "schedule", "status"]),
-    ("HostVerdict", &["host"]),
-    ("Image", &["etag", "id", "name"]),
-    ("Issuer", &["clientId", "etag", "name", "url"]),
-    ("Member", &["issuer", "role"]),
-    ("Node", &["apiAddress", "id", "name"]),
-    ("Operation", &["class", "createdAt", "etag", "id", "kind", "status"]),
-    ("Outcome", &["revision"]),
-    ("PlannedVm", &["action"]),
-    ("Pool", &["id", "name"]),
-    ("Project", &["etag", "name"]),
-    ("Provider", &["etag", "id", "kind", "name", "status"]),
-    ("Queue", &["class", "urgency"]),
-    ("SearchHit", &["kind", "object"]),
-    ("Session", &["credential", "credentialId", "role"]),
-    ("Setting", &["meaning", "name"]),
-    ("Token", &["expiresAt", "id", "status"]),
-    ("Vm", &["createdAt", "etag", "id", "name", "phase", "project", "spec"]),
-    ("VmSpec", &["image", "memoryMib", "vcpus"]),
-];
-
-/// Adds it, once the fields have their comments.
-pub fn complete(schemas: &mut Value) -> Result<(), Box<dyn Error>> {
-    for field in LISTED {
-        let (message, name) = field.split_once('.').unwrap_or_default();
-        let property = &mut schemas[format!("novacron.v1.{message}")]["properties"][name];
-        let comment = property["description"].as_str().unwrap_or_default();
-        let words = words(comment).ok_or_else(|| format!("the comment of {field} has no list"))?;
-        property["enum"] = json!(words);
+/// Completes the schema of one message.
+pub fn describe(message: &MessageDescriptor, schema: &mut Value) -> Result<(), Box<dyn Error>> {
+    let file = message.parent_file_descriptor_proto();
+    if let Some(text) = comment(file, message.path()) {
+        schema["description"] = text.into();
     }
-    for (message, fields) in REQUIRED {
-        let schema = &mut schemas[format!("novacron.v1.{message}")];
-        if let Some(field) = fields.iter().find(|field| schema["properties"][**field].is_null()) {
-            return Err(format!("{message} has no field {field}").into());
+    let mut required = Vec::new();
+    for field in message.fields() {
+        let Some(property) = schema["properties"].get_mut(field.json_name()) else { continue };
+        let text = comment(file, field.path());
+        if let Some(text) = &text {
+            property["description"] = json!(text);
         }
-        schema["required"] = json!(fields);
+        if has_option(&field, "novacron.listed") {
+            let missing = || format!("the comment of {} has no list", field.full_name());
+            property["enum"] = json!(text.as_deref().and_then(words).ok_or_else(missing)?);
+        }
+        if has_option(&field, "novacron.always_set") {
+            required.push(field.json_name().to_owned());
+        }
+    }
+    if !required.is_empty() {
+        required.sort();
+        schema["required"] = json!(required);
     }
     Ok(())
+}
+
+fn has_option(field: &FieldDescriptor, name: &str) -> bool {
+    let option = field.parent_pool().get_extension_by_name(name);
+    option.is_some_and(|option| field.options().get_extension(&option).as_bool() == Some(true))
+}
+
+/// The comment before the element at `path`.
+pub fn comment(file: &FileDescriptorProto, path: &[i32]) -> Option<String> {
+    let locations = &file.source_code_info.as_ref()?.location;
+    let location = locations.iter().find(|location| location.path == path)?;
+    let lines = location.leading_comments.as_deref()?.lines().map(str::trim);
+    Some(lines.collect::<Vec<_>>().join(" ").trim().to_owned()).filter(|text| !text.is_empty())
 }
 
 /// The words of `a, b or c`, which stands by itself in a sentence.
