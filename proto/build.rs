@@ -3,6 +3,8 @@
 
 #[path = "build/access.rs"]
 mod access;
+#[path = "build/changes.rs"]
+mod changes;
 #[path = "build/fields.rs"]
 mod fields;
 #[path = "build/serve.rs"]
@@ -93,6 +95,7 @@ fn api(root: &Path, out: &Path) -> Result<(), Box<dyn Error>> {
     openapi(&compiler.descriptor_pool(), out)?;
     fs::write(out.join("methods.rs"), access::methods(&all.descriptor_pool())?)?;
     fs::write(out.join("routes.rs"), access::routes(&compiler.descriptor_pool())?)?;
+    fs::write(out.join("changes.rs"), changes::impls(&all.descriptor_pool()))?;
     let macros = serve::macros(&all.descriptor_pool(), &compiler.descriptor_pool());
     fs::write(out.join("services.rs"), macros)?;
     let reflection = all.include_source_info(false).encode_file_descriptor_set();

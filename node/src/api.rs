@@ -75,6 +75,9 @@ use visible::Visible;
 /// Largest request body, bytes.
 const BODY_BYTES_MAX: usize = 1 << 20;
 
+/// The result of a call. Changes respond with their outcome.
+type Reply<M = v1::Outcome> = Result<tonic::Response<M>, Status>;
+
 /// What handlers work with.
 #[derive(Clone)]
 pub struct Api {

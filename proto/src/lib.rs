@@ -66,6 +66,17 @@ pub mod rest {
 
 include!(concat!(env!("OUT_DIR"), "/services.rs"));
 
+/// A request message that changes the cluster. Implemented for every message with a `mutation`.
+pub trait ChangeRequest: prost::Message + Clone {
+    /// The name of the message in request digests. Digests are stored, so it never changes.
+    const DIGEST_NAME: &str;
+
+    /// Removes the mutation, which the digest does not cover.
+    fn take_mutation(&mut self) -> Option<v1::Mutation>;
+}
+
+include!(concat!(env!("OUT_DIR"), "/changes.rs"));
+
 /// The public API's descriptors, for gRPC reflection.
 pub const DESCRIPTORS: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/descriptors.bin"));
 

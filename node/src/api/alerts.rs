@@ -6,11 +6,11 @@ use domain::{
     table::Resource,
 };
 use proto::{convert, v1, v1::alerts_server::Alerts};
-use tonic::{Request, Response, Status};
+use tonic::{Request, Response};
 
 use super::{
-    Api,
-    change::{answer, not_found},
+    Api, Reply,
+    change::not_found,
     errors,
     list::{Lazy, page},
 };
@@ -20,7 +20,7 @@ impl Alerts for Api {
     async fn list_alerts(
         &self,
         request: Request<v1::ListAlertsRequest>,
-    ) -> Result<Response<v1::ListAlertsResponse>, Status> {
+    ) -> Reply<v1::ListAlertsResponse> {
         let message = request.into_inner();
         let view = self.view(message.freshness.as_ref()).await?;
         let key = |row: &Alert| {
@@ -37,38 +37,28 @@ impl Alerts for Api {
         Ok(Response::new(v1::ListAlertsResponse { alerts, next_page_token, revision }))
     }
 
-    async fn acknowledge_alert(
-        &self,
-        request: Request<v1::AcknowledgeAlertRequest>,
-    ) -> Result<Response<v1::Outcome>, Status> {
-        let mut message = request.into_inner();
-        let mutation = message.mutation.take();
-        let rule = convert::name("rule", &message.rule).map_err(errors::rejected)?;
-        let acknowledged = self.change(mutation, &message, |seen, _| {
+    async fn acknowledge_alert(&self, request: Request<v1::AcknowledgeAlertRequest>) -> Reply {
+        let rule = convert::name("rule", &request.get_ref().rule).map_err(errors::rejected)?;
+        self.change(request, |message, seen, _| {
             let alert = seen.alert(&rule, &seen.project(&message.project)?, &message.name)?.key();
             Ok(Command::Alert(AlertCommand::Acknowledge { alert }))
-        });
-        Ok(answer(acknowledged.await?))
+        })
+        .await
     }
 
-    async fn set_alert_rule(
-        &self,
-        request: Request<v1::SetAlertRuleRequest>,
-    ) -> Result<Response<v1::Outcome>, Status> {
-        let mut message = request.into_inner();
-        let mutation = message.mutation.take();
+    async fn set_alert_rule(&self, request: Request<v1::SetAlertRuleRequest>) -> Reply {
+        let message = request.get_ref();
         let missing = || convert::invalid("rule", "is missing; say what it is to be like");
         let rule = message.rule.clone().ok_or_else(|| errors::rejected(missing()))?;
         let command = convert::alert::read_rule(&message.alert_rule, rule);
         let command = Command::Alert(command.map_err(errors::rejected)?);
-        let set = self.change(mutation, &message, |_, _| Ok(command.clone()));
-        Ok(answer(set.await?))
+        self.change(request, |_, _, _| Ok(command.clone())).await
     }
 
     async fn get_alert_rule(
         &self,
         request: Request<v1::GetAlertRuleRequest>,
-    ) -> Result<Response<v1::AlertRule>, Status> {
+    ) -> Reply<v1::AlertRule> {
         let message = request.into_inner();
         let named = &message.alert_rule;
         let name = convert::name("alert_rule", named).map_err(errors::rejected)?;
@@ -81,7 +71,7 @@ impl Alerts for Api {
     async fn list_alert_rules(
         &self,
         request: Request<v1::ListAlertRulesRequest>,
-    ) -> Result<Response<v1::ListAlertRulesResponse>, Status> {
+    ) -> Reply<v1::ListAlertRulesResponse> {
         let message = request.into_inner();
         let view = self.view(message.freshness.as_ref()).await?;
         let rows = view.whole()?.alert_rules.values();
@@ -91,37 +81,28 @@ impl Alerts for Api {
         Ok(Response::new(v1::ListAlertRulesResponse { alert_rules, next_page_token, revision }))
     }
 
-    async fn delete_alert_rule(
-        &self,
-        request: Request<v1::DeleteAlertRuleRequest>,
-    ) -> Result<Response<v1::Outcome>, Status> {
-        let mut message = request.into_inner();
-        let mutation = message.mutation.take();
-        let rule = convert::name("alert_rule", &message.alert_rule).map_err(errors::rejected)?;
-        let deleted = self.change(mutation, &message, |_, _| {
+    async fn delete_alert_rule(&self, request: Request<v1::DeleteAlertRuleRequest>) -> Reply {
+        let rule =
+            convert::name("alert_rule", &request.get_ref().alert_rule).map_err(errors::rejected)?;
+        self.change(request, |_, _, _| {
             Ok(Command::Alert(AlertCommand::DeleteRule { rule: rule.clone() }))
-        });
-        Ok(answer(deleted.await?))
+        })
+        .await
     }
 
-    async fn set_silence(
-        &self,
-        request: Request<v1::SetSilenceRequest>,
-    ) -> Result<Response<v1::Outcome>, Status> {
-        let mut message = request.into_inner();
-        let mutation = message.mutation.take();
+    async fn set_silence(&self, request: Request<v1::SetSilenceRequest>) -> Reply {
+        let message = request.get_ref();
         let missing = || convert::invalid("what", "is missing; say what it is to be like");
         let what = message.what.clone().ok_or_else(|| errors::rejected(missing()))?;
         let command = convert::alert::read_silence(&message.silence, what);
         let command = Command::Alert(command.map_err(errors::rejected)?);
-        let set = self.change(mutation, &message, |_, _| Ok(command.clone()));
-        Ok(answer(set.await?))
+        self.change(request, |_, _, _| Ok(command.clone())).await
     }
 
     async fn list_silences(
         &self,
         request: Request<v1::ListSilencesRequest>,
-    ) -> Result<Response<v1::ListSilencesResponse>, Status> {
+    ) -> Reply<v1::ListSilencesResponse> {
         let message = request.into_inner();
         let view = self.view(message.freshness.as_ref()).await?;
         let state = view.whole()?;
@@ -132,16 +113,12 @@ impl Alerts for Api {
         Ok(Response::new(v1::ListSilencesResponse { silences, next_page_token, revision }))
     }
 
-    async fn delete_silence(
-        &self,
-        request: Request<v1::DeleteSilenceRequest>,
-    ) -> Result<Response<v1::Outcome>, Status> {
-        let mut message = request.into_inner();
-        let mutation = message.mutation.take();
-        let silence = convert::name("silence", &message.silence).map_err(errors::rejected)?;
-        let deleted = self.change(mutation, &message, |_, _| {
+    async fn delete_silence(&self, request: Request<v1::DeleteSilenceRequest>) -> Reply {
+        let silence =
+            convert::name("silence", &request.get_ref().silence).map_err(errors::rejected)?;
+        self.change(request, |_, _, _| {
             Ok(Command::Alert(AlertCommand::DeleteSilence { silence: silence.clone() }))
-        });
-        Ok(answer(deleted.await?))
+        })
+        .await
     }
 }

@@ -8,7 +8,7 @@ use raft_store::Store;
 use tokio::{fs::File, io::AsyncReadExt};
 use tonic::{Request, Response, Status};
 
-use super::Api;
+use super::{Api, Reply};
 
 /// Bytes of a message.
 const PIECE_BYTES: usize = 256 << 10;
@@ -37,7 +37,7 @@ type Pieces = Pin<Box<dyn Stream<Item = Result<v1::BackUpResponse, Status>> + Se
 impl Backups for Api {
     type BackUpStream = Pieces;
 
-    async fn back_up(&self, _: Request<v1::BackUpRequest>) -> Result<Response<Pieces>, Status> {
+    async fn back_up(&self, _: Request<v1::BackUpRequest>) -> Reply<Pieces> {
         let busy = |_| Status::resource_exhausted("the node makes another backup; try again later");
         let turn = self.backups.clone().try_acquire_owned().map_err(busy)?;
         let view = self.view(None).await?.into_whole()?;

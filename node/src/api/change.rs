@@ -7,11 +7,11 @@ use domain::{
     rejected::{Reason, Rejected},
 };
 use newtype_uuid::{GenericUuid, TypedUuid, TypedUuidKind};
-use proto::v1;
+use proto::{ChangeRequest, v1};
 use raft_store::Consistency;
-use tonic::Status;
+use tonic::{Response, Status};
 
-use super::{Api, errors, visible::Visible};
+use super::{Api, Reply, errors, visible::Visible};
 
 /// A fresh id.
 pub(crate) fn mint<K: TypedUuidKind>() -> TypedUuid<K> {
@@ -19,43 +19,58 @@ pub(crate) fn mint<K: TypedUuidKind>() -> TypedUuid<K> {
 }
 
 impl Api {
-    /// Makes the command that `build` finds for what the caller sees, and has it decided. `message` is the
-    /// request without its [`v1::Mutation`]: its digest tells a retry from another request.
-    pub(super) async fn change<M: prost::Message>(
+    /// Proposes the command that `build` makes from the request and the caller's view. `build` may run twice.
+    pub(super) async fn change<M: ChangeRequest>(
         &self,
+        request: tonic::Request<M>,
+        build: impl Fn(&M, &Visible, OperationId) -> Result<Command, Rejected> + Send + Sync,
+    ) -> Reply {
+        let mut message = request.into_inner();
+        let mutation = message.take_mutation();
+        self.change_as(M::DIGEST_NAME, mutation, &message, build).await
+    }
+
+    /// Like [`Api::change`], for calls that share a request message. The digest of `name` and `message` distinguishes a
+    /// retry from another request with the same id. Digests are stored, so neither may change between releases.
+    pub(super) async fn change_as<M: prost::Message>(
+        &self,
+        name: &str,
         mutation: Option<v1::Mutation>,
         message: &M,
-        build: impl Fn(&Visible, OperationId) -> Result<Command, Rejected> + Send + Sync,
-    ) -> Result<Outcome, Status> {
+        build: impl Fn(&M, &Visible, OperationId) -> Result<Command, Rejected> + Send + Sync,
+    ) -> Reply {
         let mutation = mutation.unwrap_or_default();
-        let request = request(&mutation, message).map_err(errors::rejected)?;
+        let request = request(&mutation, name, message).map_err(errors::rejected)?;
         let since = Revision::from_u64(mutation.since_revision);
-        let command = match self.build(since, &build).await {
+        let command = match self.build(since, &|seen, id| build(message, seen, id)).await {
             Ok(command) => command,
             // A retry may name what its own first attempt has removed.
             Err(refused) => return self.answered(request.as_ref()).await?.ok_or(refused),
         };
         if mutation.validate_only {
             let mut view = self.view(None).await?;
-            return view.try_out(request, command).map_err(errors::rejected);
+            return view.try_out(request, command).map(answer).map_err(errors::rejected);
         }
-        self.gate.propose(request, command).await
+        self.gate.propose(request, command).await.map(answer)
     }
 
-    /// What a change was answered before that must be looked into before it is decided.
-    pub(crate) async fn answered_before<M: prost::Message>(
+    /// Returns the first response if the request is a retry. For handlers that work before they call [`Api::change`].
+    pub(super) async fn answered_before<M: ChangeRequest>(
         &self,
-        mutation: Option<&v1::Mutation>,
         message: &M,
-    ) -> Result<Option<Outcome>, Status> {
-        let mutation = mutation.cloned().unwrap_or_default();
-        let request = request(&mutation, message).map_err(errors::rejected)?;
+    ) -> Result<Option<Response<v1::Outcome>>, Status> {
+        let mut message = message.clone();
+        let mutation = message.take_mutation().unwrap_or_default();
+        let request = request(&mutation, M::DIGEST_NAME, &message).map_err(errors::rejected)?;
         self.answered(request.as_ref()).await
     }
 
-    async fn answered(&self, request: Option<&Request>) -> Result<Option<Outcome>, Status> {
+    async fn answered(
+        &self,
+        request: Option<&Request>,
+    ) -> Result<Option<Response<v1::Outcome>>, Status> {
         let Some(request) = request else { return Ok(None) };
-        Ok(self.view(None).await?.answered(request)?)
+        Ok(self.view(None).await?.answered(request)?.map(answer))
     }
 
     /// Names become ids in a view that holds what the client has seen; what is not found there is
@@ -75,9 +90,10 @@ impl Api {
     }
 }
 
-fn request<M: prost::Message>(
+fn request(
     mutation: &v1::Mutation,
-    message: &M,
+    name: &str,
+    message: &impl prost::Message,
 ) -> Result<Option<Request>, Rejected> {
     if mutation.request_id.is_empty() {
         return Ok(None);
@@ -87,15 +103,14 @@ fn request<M: prost::Message>(
     } else {
         proto::convert::id("mutation.request_id", &mutation.request_id)?
     };
-    let kind = std::any::type_name::<M>();
-    let digest = Digest::of(&[kind.as_bytes(), &message.encode_to_vec()]);
+    let digest = Digest::of(&[name.as_bytes(), &message.encode_to_vec()]);
     let since = (mutation.since_revision > 0).then(|| Revision::from_u64(mutation.since_revision));
     Ok(Some(Request { id, digest, since }))
 }
 
 /// The answer as both faces send it.
-pub(crate) fn answer(outcome: Outcome) -> tonic::Response<v1::Outcome> {
-    tonic::Response::new(outcome.into())
+pub(crate) fn answer(outcome: Outcome) -> Response<v1::Outcome> {
+    Response::new(outcome.into())
 }
 
 /// What an etag of 0 means: whatever is there.

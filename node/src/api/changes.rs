@@ -18,7 +18,7 @@ use proto::{
 use tonic::{Request, Response, Status, Streaming, transport::server::TcpConnectInfo};
 
 use super::{
-    Api, auth, errors,
+    Api, Reply, auth, errors,
     measure::{Asked, STREAM, Series},
 };
 
@@ -33,7 +33,7 @@ impl Changes for Api {
     async fn make_changes(
         &self,
         request: Request<Streaming<v1::MakeChangesRequest>>,
-    ) -> Result<Response<Self::MakeChangesStream>, Status> {
+    ) -> Reply<Self::MakeChangesStream> {
         let caller = auth::caller()?;
         let connection = request.extensions().get::<TcpConnectInfo>();
         let address = connection.and_then(TcpConnectInfo::remote_addr).map(|it| it.ip());
@@ -103,7 +103,7 @@ impl Api {
             Change::AcquireLock(asked) => {
                 // One that waited would be in the way of the release that it waits for. The others are boxed as
                 // calls are: what is not makes every change large, and each is moved about before it begins.
-                let acquired = Box::pin(self.acquire(asked, Duration::ZERO));
+                let acquired = Box::pin(self.acquire(Request::new(asked), Duration::ZERO));
                 return Ok(Answer::Lock(acquired.await?));
             }
         };

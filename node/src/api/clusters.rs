@@ -18,8 +18,8 @@ use raft_store::{Status as Group, identity::Subject};
 use tonic::{Request, Response, Status, metadata::MetadataMap};
 
 use super::{
-    Api,
-    change::{answer, not_found},
+    Api, Reply,
+    change::not_found,
     errors, find,
     relay::{self, pass_on},
     visible::Visible,
@@ -134,10 +134,7 @@ impl Api {
 
 #[tonic::async_trait]
 impl Clusters for Api {
-    async fn get_cluster(
-        &self,
-        request: Request<v1::GetClusterRequest>,
-    ) -> Result<Response<v1::Cluster>, Status> {
+    async fn get_cluster(&self, request: Request<v1::GetClusterRequest>) -> Reply<v1::Cluster> {
         let (caller, _, message) = request.into_parts();
         let view = self.view(message.freshness.as_ref()).await?;
         let answer = self.in_brief(&view);
@@ -170,10 +167,7 @@ impl Clusters for Api {
         }))
     }
 
-    async fn get_version(
-        &self,
-        _: Request<v1::GetVersionRequest>,
-    ) -> Result<Response<v1::Version>, Status> {
+    async fn get_version(&self, _: Request<v1::GetVersionRequest>) -> Reply<v1::Version> {
         Ok(Response::new(v1::Version {
             version: env!("CARGO_PKG_VERSION").to_owned(),
             protocol_version: PROTOCOL_VERSION,
@@ -182,24 +176,19 @@ impl Clusters for Api {
         }))
     }
 
-    async fn remove_node(
-        &self,
-        request: Request<v1::RemoveNodeRequest>,
-    ) -> Result<Response<v1::Outcome>, Status> {
-        let mut message = request.into_inner();
-        let mutation = message.mutation.take();
-        let removed = self.change(mutation, &message, |seen, _| {
+    async fn remove_node(&self, request: Request<v1::RemoveNodeRequest>) -> Reply {
+        self.change(request, |message, seen, _| {
             let row = node(seen.whole()?, &message.node);
             let row = row.ok_or_else(|| not_found("node", &message.node))?;
             Ok(Command::Node(NodeCommand::Remove { node: row.id }))
-        });
-        Ok(answer(removed.await?))
+        })
+        .await
     }
 
     async fn transfer_leader(
         &self,
         request: Request<v1::TransferLeaderRequest>,
-    ) -> Result<Response<v1::TransferLeaderResponse>, Status> {
+    ) -> Reply<v1::TransferLeaderResponse> {
         let message = request.into_inner();
         let view = self.view(None).await?;
         let (state, group) = (view.whole()?, self.gate.group());
@@ -213,10 +202,7 @@ impl Clusters for Api {
         Ok(Response::new(v1::TransferLeaderResponse { leader: leader.unwrap_or_default() }))
     }
 
-    async fn join(
-        &self,
-        request: Request<v1::JoinRequest>,
-    ) -> Result<Response<v1::JoinResponse>, Status> {
+    async fn join(&self, request: Request<v1::JoinRequest>) -> Reply<v1::JoinResponse> {
         let message = request.into_inner();
         let invalid = |field: &str, error: &dyn std::fmt::Display| {
             errors::rejected(convert::invalid(field, error))

@@ -11,7 +11,7 @@ use proto::{
 use tonic::{Request, Response, Status, Streaming};
 
 use super::{
-    Api,
+    Api, Reply,
     line::{Port, Shown, guest},
     relay::{Driven, pass_on, within},
 };
@@ -25,7 +25,7 @@ impl Api {
     pub(super) async fn console_log(
         &self,
         request: Request<v1::GetConsoleLogRequest>,
-    ) -> Result<Response<v1::ConsoleLog>, Status> {
+    ) -> Reply<v1::ConsoleLog> {
         let message = request.get_ref();
         let view = self.view(None).await?;
         let Some(instance) = view.instance(view.vm(&message.project, &message.vm)?) else {
@@ -51,7 +51,7 @@ impl Api {
     pub(super) async fn picture(
         &self,
         request: Request<v1::GetPictureRequest>,
-    ) -> Result<Response<v1::Picture>, Status> {
+    ) -> Reply<v1::Picture> {
         let message = request.get_ref();
         let view = self.view(None).await?;
         let instance = guest(&view, &message.project, &message.vm, Capability::Screen)?;
@@ -65,7 +65,7 @@ impl Api {
     }
 
     /// Opens a line to the guest that the first message names.
-    async fn attach(&self, port: Port, request: Request<Typed>) -> Result<Response<Shown>, Status> {
+    async fn attach(&self, port: Port, request: Request<Typed>) -> Reply<Shown> {
         let (metadata, _, mut typed) = request.into_parts();
         let none = || Status::invalid_argument("no VM was named");
         let first = tokio::time::timeout(FIRST_TIMEOUT, typed.message()).await;
@@ -84,11 +84,11 @@ impl Consoles for Api {
     type AttachConsoleStream = Shown;
     type AttachScreenStream = Shown;
 
-    async fn attach_console(&self, request: Request<Typed>) -> Result<Response<Shown>, Status> {
+    async fn attach_console(&self, request: Request<Typed>) -> Reply<Shown> {
         self.attach(Port::Console, request).await
     }
 
-    async fn attach_screen(&self, request: Request<Typed>) -> Result<Response<Shown>, Status> {
+    async fn attach_screen(&self, request: Request<Typed>) -> Reply<Shown> {
         self.attach(Port::Screen, request).await
     }
 }

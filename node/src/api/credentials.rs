@@ -6,11 +6,11 @@ use domain::{
     id::{CredentialId, Digest},
 };
 use proto::{convert, v1, v1::credentials_server::Credentials};
-use tonic::{Request, Response, Status};
+use tonic::{Request, Response};
 
 use super::{
-    Api,
-    change::{answer, mint},
+    Api, Reply,
+    change::mint,
     errors,
     gate::name_of,
     list::{Lazy, page},
@@ -25,9 +25,8 @@ impl Credentials for Api {
     async fn create_credential(
         &self,
         request: Request<v1::CreateCredentialRequest>,
-    ) -> Result<Response<v1::CreateCredentialResponse>, Status> {
-        let mut message = request.into_inner();
-        let mutation = message.mutation.take();
+    ) -> Reply<v1::CreateCredentialResponse> {
+        let message = request.get_ref();
         let name = convert::name("name", &message.name).map_err(errors::rejected)?;
         let role = convert::credential::read_role(&message.role).map_err(errors::rejected)?;
         let ttl_s = match message.ttl_seconds {
@@ -36,7 +35,7 @@ impl Credentials for Api {
         };
         let (id, secret): (CredentialId, _) = (mint(), fresh_secret());
         let expires_wall_ms = wall_ms() + u64::from(ttl_s) * 1_000;
-        let created = self.change(mutation, &message, |seen, _| {
+        let created = self.change(request, |message, seen, _| {
             Ok(Command::Credential(CredentialCommand::Create {
                 credential: id,
                 name: name.clone(),
@@ -46,19 +45,18 @@ impl Credentials for Api {
                 expires_wall_ms,
             }))
         });
-        let outcome = created.await?;
+        let outcome = created.await?.into_inner();
         // A repeated request is answered with the first one's object, whose secret nobody has any
         // more.
         let shown = outcome.object == id.to_string();
         let bearer = if shown { bearer(id, &secret) } else { String::new() };
-        let outcome = Some(outcome.into());
-        Ok(Response::new(v1::CreateCredentialResponse { outcome, bearer }))
+        Ok(Response::new(v1::CreateCredentialResponse { outcome: Some(outcome), bearer }))
     }
 
     async fn create_emergency_credential(
         &self,
         request: Request<v1::CreateEmergencyCredentialRequest>,
-    ) -> Result<Response<v1::CreateCredentialResponse>, Status> {
+    ) -> Reply<v1::CreateCredentialResponse> {
         let reason = emergency::reason(&self.files.authority, &request.get_ref().proof);
         let reason = reason.map_err(errors::unauthenticated)?;
         let (credential, secret): (CredentialId, _) = (mint(), fresh_secret());
@@ -74,7 +72,7 @@ impl Credentials for Api {
     async fn list_credentials(
         &self,
         request: Request<v1::ListCredentialsRequest>,
-    ) -> Result<Response<v1::ListCredentialsResponse>, Status> {
+    ) -> Reply<v1::ListCredentialsResponse> {
         let message = request.into_inner();
         let view = self.view(message.freshness.as_ref()).await?;
         let rows = view
@@ -86,16 +84,11 @@ impl Credentials for Api {
         Ok(Response::new(v1::ListCredentialsResponse { credentials, next_page_token, revision }))
     }
 
-    async fn revoke_credential(
-        &self,
-        request: Request<v1::RevokeCredentialRequest>,
-    ) -> Result<Response<v1::Outcome>, Status> {
-        let mut message = request.into_inner();
-        let mutation = message.mutation.take();
-        let revoked = self.change(mutation, &message, |seen, _| {
+    async fn revoke_credential(&self, request: Request<v1::RevokeCredentialRequest>) -> Reply {
+        self.change(request, |message, seen, _| {
             let row = seen.credential(&message.project, &message.credential)?;
             Ok(Command::Credential(CredentialCommand::Revoke { credential: row.id }))
-        });
-        Ok(answer(revoked.await?))
+        })
+        .await
     }
 }

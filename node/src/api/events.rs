@@ -9,7 +9,7 @@ use raft_store::Consistency;
 use tokio::time::Instant;
 use tonic::{Request, Response, Status};
 
-use super::{Api, auth, gate::Views, places::Place};
+use super::{Api, Reply, auth, gate::Views, places::Place};
 use crate::metrics;
 
 /// Between two bookmarks while nothing happens.
@@ -20,7 +20,7 @@ impl Events for Api {
     async fn list_events(
         &self,
         request: Request<v1::ListEventsRequest>,
-    ) -> Result<Response<v1::ListEventsResponse>, Status> {
+    ) -> Reply<v1::ListEventsResponse> {
         let view = self.view(None).await?;
         let (events, revision) = (view.events(request.get_ref())?, view.revision());
         Ok(Response::new(v1::ListEventsResponse { events, revision }))
@@ -28,10 +28,7 @@ impl Events for Api {
 
     type WatchStream = Pin<Box<dyn Stream<Item = Result<v1::WatchResponse, Status>> + Send>>;
 
-    async fn watch(
-        &self,
-        request: Request<v1::WatchRequest>,
-    ) -> Result<Response<Self::WatchStream>, Status> {
+    async fn watch(&self, request: Request<v1::WatchRequest>) -> Reply<Self::WatchStream> {
         let message = request.into_inner();
         let place = self.watches.take(&auth::caller()?)?;
         let view = match message.since_revision {

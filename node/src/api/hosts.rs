@@ -18,11 +18,11 @@ use proto::{
     convert, v1,
     v1::{hosts_client::HostsClient, hosts_server::Hosts},
 };
-use tonic::{Request, Response, Status};
+use tonic::{Request, Response};
 
 use super::{
-    Api,
-    change::{answer, mint, not_found},
+    Api, Reply,
+    change::{mint, not_found},
     errors::Refused,
     find,
     list::{Lazy, page},
@@ -80,17 +80,16 @@ impl Api {
         &self,
         request: Request<v1::ScheduleHostRequest>,
         schedule: Schedule,
-    ) -> Result<Response<v1::Outcome>, Status> {
-        let mut message = request.into_inner();
-        let mutation = message.mutation.take();
+    ) -> Reply {
+        let v1::ScheduleHostRequest { mutation, host } = request.into_inner();
         // What is wanted goes into the digest: the same request id for another verb is another one.
-        let verb = Scheduling { host: message.host, schedule: schedule.as_str().to_owned() };
-        let scheduled = self.change(mutation, &verb, |seen, operation| {
+        let verb = Scheduling { host, schedule: schedule.as_str().to_owned() };
+        self.change_as(SCHEDULING, mutation, &verb, |verb, seen, operation| {
             let row = known(seen, &verb.host)?;
             let operation = (schedule == Schedule::Draining).then_some(operation);
             Ok(Command::Host(HostCommand::Schedule { host: row.id, schedule, operation }))
-        });
-        Ok(answer(scheduled.await?))
+        })
+        .await
     }
 }
 
@@ -108,6 +107,9 @@ fn labels(message: &v1::LabelHostRequest) -> Result<BTreeMap<LabelKey, Option<St
     Ok(labels)
 }
 
+/// The name of [`Scheduling`] in request digests.
+const SCHEDULING: &str = "novacron::api::hosts::Scheduling";
+
 #[derive(Clone, PartialEq, prost::Message)]
 struct Scheduling {
     #[prost(string, tag = "1")]
@@ -118,10 +120,7 @@ struct Scheduling {
 
 #[tonic::async_trait]
 impl Hosts for Api {
-    async fn get_host(
-        &self,
-        request: Request<v1::GetHostRequest>,
-    ) -> Result<Response<v1::Host>, Status> {
+    async fn get_host(&self, request: Request<v1::GetHostRequest>) -> Reply<v1::Host> {
         let message = request.into_inner();
         let view = self.view(message.freshness.as_ref()).await?;
         let row = known(&view, &message.host)?;
@@ -131,7 +130,7 @@ impl Hosts for Api {
     async fn list_hosts(
         &self,
         request: Request<v1::ListHostsRequest>,
-    ) -> Result<Response<v1::ListHostsResponse>, Status> {
+    ) -> Reply<v1::ListHostsResponse> {
         let message = request.into_inner();
         let view = self.view(message.freshness.as_ref()).await?;
         let state = view.whole()?;
@@ -145,7 +144,7 @@ impl Hosts for Api {
     async fn list_foreign_vms(
         &self,
         request: Request<v1::ListForeignVmsRequest>,
-    ) -> Result<Response<v1::ListForeignVmsResponse>, Status> {
+    ) -> Reply<v1::ListForeignVmsResponse> {
         let message = request.get_ref();
         let view = self.view(None).await?;
         let row = known(&view, &message.host)?;
@@ -172,7 +171,7 @@ impl Hosts for Api {
     async fn list_orphans(
         &self,
         request: Request<v1::ListOrphansRequest>,
-    ) -> Result<Response<v1::ListOrphansResponse>, Status> {
+    ) -> Reply<v1::ListOrphansResponse> {
         let view = self.view(None).await?;
         let message = request.get_ref();
         let row = known(&view, &message.host)?;
@@ -185,7 +184,7 @@ impl Hosts for Api {
     async fn delete_orphan(
         &self,
         request: Request<v1::DeleteOrphanRequest>,
-    ) -> Result<Response<v1::DeleteOrphanResponse>, Status> {
+    ) -> Reply<v1::DeleteOrphanResponse> {
         let view = self.view(None).await?;
         let message = request.get_ref();
         let row = known(&view, &message.host)?;
@@ -197,31 +196,22 @@ impl Hosts for Api {
         }
     }
 
-    async fn cordon_host(
-        &self,
-        request: Request<v1::ScheduleHostRequest>,
-    ) -> Result<Response<v1::Outcome>, Status> {
+    async fn cordon_host(&self, request: Request<v1::ScheduleHostRequest>) -> Reply {
         self.schedule(request, Schedule::Cordoned).await
     }
 
-    async fn drain_host(
-        &self,
-        request: Request<v1::ScheduleHostRequest>,
-    ) -> Result<Response<v1::Outcome>, Status> {
+    async fn drain_host(&self, request: Request<v1::ScheduleHostRequest>) -> Reply {
         self.schedule(request, Schedule::Draining).await
     }
 
-    async fn uncordon_host(
-        &self,
-        request: Request<v1::ScheduleHostRequest>,
-    ) -> Result<Response<v1::Outcome>, Status> {
+    async fn uncordon_host(&self, request: Request<v1::ScheduleHostRequest>) -> Reply {
         self.schedule(request, Schedule::Open).await
     }
 
     async fn preview_drain(
         &self,
         request: Request<v1::PreviewDrainRequest>,
-    ) -> Result<Response<v1::PreviewDrainResponse>, Status> {
+    ) -> Reply<v1::PreviewDrainResponse> {
         let message = request.into_inner();
         let view = self.view(None).await?;
         let (state, row) = (view.whole()?, known(&view, &message.host)?);
@@ -233,60 +223,41 @@ impl Hosts for Api {
         Ok(Response::new(v1::PreviewDrainResponse { vms: vms.collect() }))
     }
 
-    async fn restore_host(
-        &self,
-        request: Request<v1::ScheduleHostRequest>,
-    ) -> Result<Response<v1::Outcome>, Status> {
-        let mut message = request.into_inner();
-        let mutation = message.mutation.take();
-        let verb = Scheduling { host: message.host, schedule: "restore".to_owned() };
-        let restored = self.change(mutation, &verb, |seen, operation| {
+    async fn restore_host(&self, request: Request<v1::ScheduleHostRequest>) -> Reply {
+        let v1::ScheduleHostRequest { mutation, host } = request.into_inner();
+        let verb = Scheduling { host, schedule: "restore".to_owned() };
+        self.change_as(SCHEDULING, mutation, &verb, |verb, seen, operation| {
             let (state, row) = (seen.whole()?, known(seen, &verb.host)?);
             let home = state.vms.values().filter(|vm| vm.home == Some(row.id));
             let moves = home.take(limit::BATCH_MAX).map(|vm| (vm.id, mint())).collect();
             Ok(Command::Host(HostCommand::Restore { host: row.id, operation, moves }))
-        });
-        Ok(answer(restored.await?))
+        })
+        .await
     }
 
-    async fn label_host(
-        &self,
-        request: Request<v1::LabelHostRequest>,
-    ) -> Result<Response<v1::Outcome>, Status> {
-        let mut message = request.into_inner();
-        let mutation = message.mutation.take();
-        let labelled = self.change(mutation, &message, |seen, _| {
+    async fn label_host(&self, request: Request<v1::LabelHostRequest>) -> Reply {
+        self.change(request, |message, seen, _| {
             let row = known(seen, &message.host)?;
-            let labels = labels(&message)?;
+            let labels = labels(message)?;
             Ok(Command::Host(HostCommand::Label { host: row.id, labels }))
-        });
-        Ok(answer(labelled.await?))
+        })
+        .await
     }
 
-    async fn confirm_host_dead(
-        &self,
-        request: Request<v1::ConfirmHostDeadRequest>,
-    ) -> Result<Response<v1::Outcome>, Status> {
-        let mut message = request.into_inner();
-        let mutation = message.mutation.take();
-        let confirmed = self.change(mutation, &message, |seen, _| {
+    async fn confirm_host_dead(&self, request: Request<v1::ConfirmHostDeadRequest>) -> Reply {
+        self.change(request, |message, seen, _| {
             let row = known(seen, &message.host)?;
             let boot = row.boot().unwrap_or_default();
             Ok(Command::Host(HostCommand::ConfirmDead { host: row.id, boot }))
-        });
-        Ok(answer(confirmed.await?))
+        })
+        .await
     }
 
-    async fn remove_host(
-        &self,
-        request: Request<v1::RemoveHostRequest>,
-    ) -> Result<Response<v1::Outcome>, Status> {
-        let mut message = request.into_inner();
-        let mutation = message.mutation.take();
-        let removed = self.change(mutation, &message, |seen, _| {
+    async fn remove_host(&self, request: Request<v1::RemoveHostRequest>) -> Reply {
+        self.change(request, |message, seen, _| {
             let row = known(seen, &message.host)?;
             Ok(Command::Host(HostCommand::Remove { host: row.id }))
-        });
-        Ok(answer(removed.await?))
+        })
+        .await
     }
 }

@@ -10,8 +10,8 @@ use proto::{convert, v1, v1::images_server::Images};
 use tonic::{Code, Request, Response, Status};
 
 use super::{
-    Api,
-    change::{answer, mint},
+    Api, Reply,
+    change::mint,
     errors,
     list::{Lazy, page},
     visible::Visible,
@@ -101,12 +101,8 @@ fn key(project: Option<&Name>, name: &Name) -> String {
 
 #[tonic::async_trait]
 impl Images for Api {
-    async fn create_image(
-        &self,
-        request: Request<v1::CreateImageRequest>,
-    ) -> Result<Response<v1::Outcome>, Status> {
-        let mut message = request.into_inner();
-        let mutation = message.mutation.take();
+    async fn create_image(&self, request: Request<v1::CreateImageRequest>) -> Reply {
+        let message = request.get_ref();
         let name = convert::name("name", &message.name).map_err(errors::rejected)?;
         let files = message.files.iter().map(convert::image::read_file);
         let files: Vec<_> = files.collect::<Result<_, _>>().map_err(errors::rejected)?;
@@ -114,12 +110,11 @@ impl Images for Api {
             Ok(disk_mib) => disk_mib,
             Err(refused) => {
                 // The first attempt may have been made while the holder lived.
-                let before = self.answered_before(mutation.as_ref(), &message).await?;
-                return before.map(answer).ok_or(refused);
+                return self.answered_before(message).await?.ok_or(refused);
             }
         };
         let id: ImageId = mint();
-        let created = self.change(mutation, &message, |seen, _| {
+        self.change(request, |message, seen, _| {
             let holder = seen.nodes().find(|node| node.name.as_str() == message.holder);
             Ok(Command::Image(ImageCommand::Create {
                 image: id,
@@ -131,21 +126,18 @@ impl Images for Api {
                 origin: without_secrets(&message.origin),
                 holder: holder.map(|node| node.id),
             }))
-        });
-        Ok(answer(created.await?))
+        })
+        .await
     }
 
     async fn upload_image_piece(
         &self,
         request: Request<v1::UploadImagePieceRequest>,
-    ) -> Result<Response<v1::UploadImagePieceResponse>, Status> {
+    ) -> Reply<v1::UploadImagePieceResponse> {
         self.upload_piece(request).await
     }
 
-    async fn get_image(
-        &self,
-        request: Request<v1::GetImageRequest>,
-    ) -> Result<Response<v1::Image>, Status> {
+    async fn get_image(&self, request: Request<v1::GetImageRequest>) -> Reply<v1::Image> {
         let message = request.into_inner();
         let view = self.view(message.freshness.as_ref()).await?;
         Ok(Response::new(view.show_image(view.image(&message.project, &message.image)?)))
@@ -154,7 +146,7 @@ impl Images for Api {
     async fn list_images(
         &self,
         request: Request<v1::ListImagesRequest>,
-    ) -> Result<Response<v1::ListImagesResponse>, Status> {
+    ) -> Reply<v1::ListImagesResponse> {
         let message = request.into_inner();
         let view = self.view(message.freshness.as_ref()).await?;
         let rows = view
@@ -165,17 +157,12 @@ impl Images for Api {
         Ok(Response::new(v1::ListImagesResponse { images, next_page_token, revision }))
     }
 
-    async fn delete_image(
-        &self,
-        request: Request<v1::DeleteImageRequest>,
-    ) -> Result<Response<v1::Outcome>, Status> {
-        let mut message = request.into_inner();
-        let mutation = message.mutation.take();
-        let deleted = self.change(mutation, &message, |seen, _| {
+    async fn delete_image(&self, request: Request<v1::DeleteImageRequest>) -> Reply {
+        self.change(request, |message, seen, _| {
             let row = seen.image(&message.project, &message.image)?;
             Ok(Command::Image(ImageCommand::Delete { image: row.id }))
-        });
-        Ok(answer(deleted.await?))
+        })
+        .await
     }
 }
 

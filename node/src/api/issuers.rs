@@ -8,11 +8,11 @@ use domain::{
     name::Name,
 };
 use proto::{convert, v1, v1::issuers_server::Issuers};
-use tonic::{Request, Response, Status};
+use tonic::{Request, Response};
 
 use super::{
-    Api,
-    change::{answer, etag, not_found},
+    Api, Reply,
+    change::{etag, not_found},
     errors::{self, Refused},
     list::{Lazy, page},
     visible::Visible,
@@ -32,18 +32,14 @@ fn mark(sealer: &Sealer, secret: &str) -> String {
 
 #[tonic::async_trait]
 impl Issuers for Api {
-    async fn create_issuer(
-        &self,
-        request: Request<v1::CreateIssuerRequest>,
-    ) -> Result<Response<v1::Outcome>, Status> {
-        let mut message = request.into_inner();
-        let mutation = message.mutation.take();
+    async fn create_issuer(&self, mut request: Request<v1::CreateIssuerRequest>) -> Reply {
+        let message = request.get_mut();
         let sealer = Sealer::new(&self.files.authority);
         let secret = std::mem::take(&mut message.client_secret);
         message.client_secret = mark(&sealer, &secret);
         // A retry is answered without asking the provider again.
-        if let Some(before) = self.answered_before(mutation.as_ref(), &message).await? {
-            return Ok(answer(before));
+        if let Some(before) = self.answered_before(message).await? {
+            return Ok(before);
         }
         let name = convert::name("name", &message.name).map_err(errors::rejected)?;
         let url = sign_in::name_at(&message.url).await;
@@ -52,7 +48,7 @@ impl Issuers for Api {
             "" => "groups".to_owned(),
             claim => claim.to_owned(),
         };
-        let created = self.change(mutation, &message, |seen, _| {
+        self.change(request, |message, seen, _| {
             let bound = Issuer::secret_of(&name);
             let seal = || sealer.seal(seen.whole()?, secret.as_bytes(), &bound);
             Ok(Command::Issuer(IssuerCommand::Create(Box::new(Issuer {
@@ -64,14 +60,11 @@ impl Issuers for Api {
                 scopes: message.scopes.clone().unwrap_or_else(|| "profile".to_owned()),
                 revision: Revision::ZERO,
             }))))
-        });
-        Ok(answer(created.await?))
+        })
+        .await
     }
 
-    async fn get_issuer(
-        &self,
-        request: Request<v1::GetIssuerRequest>,
-    ) -> Result<Response<v1::Issuer>, Status> {
+    async fn get_issuer(&self, request: Request<v1::GetIssuerRequest>) -> Reply<v1::Issuer> {
         let message = request.into_inner();
         let view = self.view(message.freshness.as_ref()).await?;
         Ok(Response::new(convert::issuer::issuer(known(&view, &message.issuer)?)))
@@ -80,7 +73,7 @@ impl Issuers for Api {
     async fn list_issuers(
         &self,
         request: Request<v1::ListIssuersRequest>,
-    ) -> Result<Response<v1::ListIssuersResponse>, Status> {
+    ) -> Reply<v1::ListIssuersResponse> {
         let message = request.into_inner();
         let view = self.view(message.freshness.as_ref()).await?;
         let rows = view.whole()?.issuers.values();
@@ -90,16 +83,12 @@ impl Issuers for Api {
         Ok(Response::new(v1::ListIssuersResponse { issuers, next_page_token, revision }))
     }
 
-    async fn update_issuer(
-        &self,
-        request: Request<v1::UpdateIssuerRequest>,
-    ) -> Result<Response<v1::Outcome>, Status> {
-        let mut message = request.into_inner();
-        let mutation = message.mutation.take();
+    async fn update_issuer(&self, mut request: Request<v1::UpdateIssuerRequest>) -> Reply {
+        let message = request.get_mut();
         let sealer = Sealer::new(&self.files.authority);
         let secret = message.client_secret.take();
         message.client_secret = secret.as_ref().map(|secret| mark(&sealer, secret));
-        let updated = self.change(mutation, &message, |seen, _| {
+        self.change(request, |message, seen, _| {
             let old = known(seen, &message.issuer)?;
             let client_secret = match secret.as_deref() {
                 None => old.client_secret.clone(),
@@ -119,20 +108,15 @@ impl Issuers for Api {
                 revision: etag(message.etag).unwrap_or(old.revision),
                 ..old.clone()
             }))))
-        });
-        Ok(answer(updated.await?))
+        })
+        .await
     }
 
-    async fn delete_issuer(
-        &self,
-        request: Request<v1::DeleteIssuerRequest>,
-    ) -> Result<Response<v1::Outcome>, Status> {
-        let mut message = request.into_inner();
-        let mutation = message.mutation.take();
-        let deleted = self.change(mutation, &message, |seen, _| {
+    async fn delete_issuer(&self, request: Request<v1::DeleteIssuerRequest>) -> Reply {
+        self.change(request, |message, seen, _| {
             let name = known(seen, &message.issuer)?.name.clone();
             Ok(Command::Issuer(IssuerCommand::Delete { name }))
-        });
-        Ok(answer(deleted.await?))
+        })
+        .await
     }
 }

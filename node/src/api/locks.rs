@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use domain::{
-    Fence,
+    Fence, Revision,
     envelope::Command,
     id::TicketId,
     lock::{Lock, LockCommand, LockKey},
@@ -14,8 +14,8 @@ use raft_store::Consistency;
 use tonic::{Request, Response, Status};
 
 use super::{
-    Api,
-    change::{answer, mint, not_found},
+    Api, Reply,
+    change::{mint, not_found},
     errors::{self, Refused},
     list::{Lazy, page},
     visible::Visible,
@@ -53,28 +53,19 @@ impl Locks for Api {
     async fn acquire_lock(
         &self,
         request: Request<v1::AcquireLockRequest>,
-    ) -> Result<Response<v1::AcquireLockResponse>, Status> {
-        Ok(Response::new(self.acquire(request.into_inner(), WAIT).await?))
+    ) -> Reply<v1::AcquireLockResponse> {
+        Ok(Response::new(self.acquire(request, WAIT).await?))
     }
 
-    async fn renew_lock(
-        &self,
-        request: Request<v1::HeldLockRequest>,
-    ) -> Result<Response<v1::Outcome>, Status> {
+    async fn renew_lock(&self, request: Request<v1::HeldLockRequest>) -> Reply {
         self.held(request, "renew", |lock, fence| LockCommand::Renew { lock, fence }).await
     }
 
-    async fn release_lock(
-        &self,
-        request: Request<v1::HeldLockRequest>,
-    ) -> Result<Response<v1::Outcome>, Status> {
+    async fn release_lock(&self, request: Request<v1::HeldLockRequest>) -> Reply {
         self.held(request, "release", |lock, fence| LockCommand::Release { lock, fence }).await
     }
 
-    async fn get_lock(
-        &self,
-        request: Request<v1::GetLockRequest>,
-    ) -> Result<Response<v1::Lock>, Status> {
+    async fn get_lock(&self, request: Request<v1::GetLockRequest>) -> Reply<v1::Lock> {
         let message = request.into_inner();
         let view = self.view(message.freshness.as_ref()).await?;
         let row = view.lock(&key(&view, &message.project, &message.lock)?);
@@ -85,7 +76,7 @@ impl Locks for Api {
     async fn list_locks(
         &self,
         request: Request<v1::ListLocksRequest>,
-    ) -> Result<Response<v1::ListLocksResponse>, Status> {
+    ) -> Reply<v1::ListLocksResponse> {
         let message = request.into_inner();
         let view = self.view(message.freshness.as_ref()).await?;
         let project = view.project(&message.project)?;
@@ -110,14 +101,14 @@ impl Api {
     /// Takes a lock, and waits so long if somebody has it.
     pub(super) async fn acquire(
         &self,
-        mut message: v1::AcquireLockRequest,
+        request: Request<v1::AcquireLockRequest>,
         patience: Duration,
     ) -> Result<v1::AcquireLockResponse, Status> {
-        let mutation = message.mutation.take();
-        let validates = mutation.as_ref().is_some_and(|mutation| mutation.validate_only);
+        let message = request.get_ref();
+        let validates = message.mutation.as_ref().is_some_and(|mutation| mutation.validate_only);
         let lock = key(&self.gate.latest()?, &message.project, &message.lock)?;
         let ticket: TicketId = mint();
-        let acquired = self.change(mutation, &message, |_, _| {
+        let acquired = self.change(request, |message, _, _| {
             Ok(Command::Lock(LockCommand::Acquire {
                 lock: lock.clone(),
                 ticket,
@@ -126,16 +117,13 @@ impl Api {
                 wait_ms: message.wait_ms,
             }))
         });
-        let outcome = acquired.await?;
+        let outcome = acquired.await?.into_inner();
         if validates {
-            return Ok(v1::AcquireLockResponse {
-                outcome: Some(outcome.into()),
-                ..Default::default()
-            });
+            return Ok(v1::AcquireLockResponse { outcome: Some(outcome), ..Default::default() });
         }
         // A repeated request goes on with the first one's ticket.
         let ticket = outcome.object.parse().map_err(|_| Status::internal("a ticket is no id"))?;
-        self.gate.read(Consistency::AtLeast(outcome.revision)).await?;
+        self.gate.read(Consistency::AtLeast(Revision::from_u64(outcome.revision))).await?;
         let mut views = self.gate.views()?;
         let decided =
             views.wait_for(|seen| !matches!(standing(seen, &lock, ticket), Standing::Waits));
@@ -148,8 +136,7 @@ impl Api {
                 return Err(errors::rejected(Rejected::new(Reason::LockHeld, message)));
             }
         };
-        let outcome = Some(outcome.into());
-        Ok(v1::AcquireLockResponse { held, fence, ttl_ms, outcome })
+        Ok(v1::AcquireLockResponse { held, fence, ttl_ms, outcome: Some(outcome) })
     }
 
     async fn held(
@@ -157,15 +144,15 @@ impl Api {
         request: Request<v1::HeldLockRequest>,
         verb: &str,
         command: impl Fn(LockKey, Fence) -> LockCommand + Send + Sync,
-    ) -> Result<Response<v1::Outcome>, Status> {
+    ) -> Reply {
         let mut message = request.into_inner();
         let mutation = message.mutation.take();
         let lock = key(&self.gate.latest()?, &message.project, &message.lock)?;
         let fence = message.fence;
         let verb = Verb { name: verb.to_owned(), of: Some(message) };
-        let changed = self.change(mutation, &verb, |_, _| {
+        self.change_as("novacron::api::locks::Verb", mutation, &verb, |_, _, _| {
             Ok(Command::Lock(command(lock.clone(), Fence::from_u64(fence))))
-        });
-        Ok(answer(changed.await?))
+        })
+        .await
     }
 }

@@ -6,11 +6,10 @@ use domain::{
     rejected::Rejected,
 };
 use proto::{convert, v1, v1::members_server::Members};
-use tonic::{Request, Response, Status};
+use tonic::{Request, Response};
 
 use super::{
-    Api,
-    change::answer,
+    Api, Reply,
     list::{Lazy, page},
     visible::Visible,
 };
@@ -28,25 +27,20 @@ fn named(
 
 #[tonic::async_trait]
 impl Members for Api {
-    async fn add_member(
-        &self,
-        request: Request<v1::AddMemberRequest>,
-    ) -> Result<Response<v1::Outcome>, Status> {
-        let mut message = request.into_inner();
-        let mutation = message.mutation.take();
-        let added = self.change(mutation, &message, |seen, _| {
-            let v1::AddMemberRequest { project, issuer, user, group, role, .. } = &message;
+    async fn add_member(&self, request: Request<v1::AddMemberRequest>) -> Reply {
+        self.change(request, |message, seen, _| {
+            let v1::AddMemberRequest { project, issuer, user, group, role, .. } = message;
             let member = named(seen, project, issuer, [user, group])?;
             let role = convert::credential::read_role(role)?;
             Ok(Command::Member(MemberCommand::Set { member, role }))
-        });
-        Ok(answer(added.await?))
+        })
+        .await
     }
 
     async fn list_members(
         &self,
         request: Request<v1::ListMembersRequest>,
-    ) -> Result<Response<v1::ListMembersResponse>, Status> {
+    ) -> Reply<v1::ListMembersResponse> {
         let message = request.into_inner();
         let view = self.view(message.freshness.as_ref()).await?;
         let rows = view.members().map(|row| {
@@ -61,17 +55,12 @@ impl Members for Api {
         Ok(Response::new(v1::ListMembersResponse { members, next_page_token, revision }))
     }
 
-    async fn remove_member(
-        &self,
-        request: Request<v1::RemoveMemberRequest>,
-    ) -> Result<Response<v1::Outcome>, Status> {
-        let mut message = request.into_inner();
-        let mutation = message.mutation.take();
-        let removed = self.change(mutation, &message, |seen, _| {
-            let v1::RemoveMemberRequest { project, issuer, user, group, .. } = &message;
+    async fn remove_member(&self, request: Request<v1::RemoveMemberRequest>) -> Reply {
+        self.change(request, |message, seen, _| {
+            let v1::RemoveMemberRequest { project, issuer, user, group, .. } = message;
             let member = named(seen, project, issuer, [user, group])?;
             Ok(Command::Member(MemberCommand::Remove { member }))
-        });
-        Ok(answer(removed.await?))
+        })
+        .await
     }
 }

@@ -2,35 +2,30 @@
 
 use domain::{envelope::Command, migration_policy::MigrationPolicyCommand};
 use proto::{convert, v1, v1::migration_policies_server::MigrationPolicies};
-use tonic::{Request, Response, Status};
+use tonic::{Request, Response};
 
 use super::{
-    Api,
-    change::{answer, not_found},
+    Api, Reply,
+    change::not_found,
     errors,
     list::{Lazy, page},
 };
 
 #[tonic::async_trait]
 impl MigrationPolicies for Api {
-    async fn set_migration_policy(
-        &self,
-        request: Request<v1::SetMigrationPolicyRequest>,
-    ) -> Result<Response<v1::Outcome>, Status> {
-        let mut message = request.into_inner();
-        let mutation = message.mutation.take();
+    async fn set_migration_policy(&self, request: Request<v1::SetMigrationPolicyRequest>) -> Reply {
+        let message = request.get_ref();
         let missing = || convert::invalid("policy", "is missing; say what it is to be like");
         let policy = message.policy.clone().ok_or_else(|| errors::rejected(missing()))?;
         let command = convert::migration_policy::read(&message.migration_policy, policy);
         let command = Command::MigrationPolicy(command.map_err(errors::rejected)?);
-        let set = self.change(mutation, &message, |_, _| Ok(command.clone()));
-        Ok(answer(set.await?))
+        self.change(request, |_, _, _| Ok(command.clone())).await
     }
 
     async fn get_migration_policy(
         &self,
         request: Request<v1::GetMigrationPolicyRequest>,
-    ) -> Result<Response<v1::MigrationPolicy>, Status> {
+    ) -> Reply<v1::MigrationPolicy> {
         let message = request.into_inner();
         let named = &message.migration_policy;
         let name = convert::name("migration_policy", named).map_err(errors::rejected)?;
@@ -44,7 +39,7 @@ impl MigrationPolicies for Api {
     async fn list_migration_policies(
         &self,
         request: Request<v1::ListMigrationPoliciesRequest>,
-    ) -> Result<Response<v1::ListMigrationPoliciesResponse>, Status> {
+    ) -> Reply<v1::ListMigrationPoliciesResponse> {
         let message = request.into_inner();
         let view = self.view(message.freshness.as_ref()).await?;
         let rows = view.whole()?.migration_policies.values();
@@ -61,14 +56,12 @@ impl MigrationPolicies for Api {
     async fn delete_migration_policy(
         &self,
         request: Request<v1::DeleteMigrationPolicyRequest>,
-    ) -> Result<Response<v1::Outcome>, Status> {
-        let mut message = request.into_inner();
-        let mutation = message.mutation.take();
-        let named = &message.migration_policy;
+    ) -> Reply {
+        let named = &request.get_ref().migration_policy;
         let name = convert::name("migration_policy", named).map_err(errors::rejected)?;
-        let deleted = self.change(mutation, &message, |_, _| {
+        self.change(request, |_, _, _| {
             Ok(Command::MigrationPolicy(MigrationPolicyCommand::Delete { name: name.clone() }))
-        });
-        Ok(answer(deleted.await?))
+        })
+        .await
     }
 }

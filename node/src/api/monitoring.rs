@@ -11,7 +11,7 @@ use proto::{
 };
 use tonic::{Code, Request, Response, Status, metadata::MetadataMap};
 
-use super::{Api, change::not_found, errors, hosts::host, relay, visible::Visible};
+use super::{Api, Reply, change::not_found, errors, hosts::host, relay, visible::Visible};
 use crate::clock::wall_ms;
 
 /// How long another node may take: what it has is missing then.
@@ -58,10 +58,7 @@ fn parted<A>(asked: Vec<(String, Result<A, client::Error>)>) -> (Vec<A>, Vec<Str
 
 #[tonic::async_trait]
 impl Monitoring for Api {
-    async fn get_vm_metrics(
-        &self,
-        request: Request<v1::GetVmMetricsRequest>,
-    ) -> Result<Response<v1::Series>, Status> {
+    async fn get_vm_metrics(&self, request: Request<v1::GetVmMetricsRequest>) -> Reply<v1::Series> {
         let (metadata, _, message) = request.into_parts();
         let view = self.seen(&metadata, message.freshness.as_ref()).await?;
         let id = view.vm(&message.project, &message.vm)?.id;
@@ -76,7 +73,7 @@ impl Monitoring for Api {
     async fn get_host_metrics(
         &self,
         request: Request<v1::GetHostMetricsRequest>,
-    ) -> Result<Response<v1::Series>, Status> {
+    ) -> Reply<v1::Series> {
         let (metadata, _, message) = request.into_parts();
         let view = self.seen(&metadata, message.freshness.as_ref()).await?;
         let host = host(view.whole()?, &message.host);
@@ -91,7 +88,7 @@ impl Monitoring for Api {
     async fn list_vm_use(
         &self,
         request: Request<v1::ListUseRequest>,
-    ) -> Result<Response<v1::ListUseResponse>, Status> {
+    ) -> Reply<v1::ListUseResponse> {
         let (metadata, _, message) = request.into_parts();
         let view = self.seen(&metadata, message.freshness.as_ref()).await?;
         let project = match message.project.as_str() {
@@ -108,7 +105,7 @@ impl Monitoring for Api {
     async fn list_host_use(
         &self,
         request: Request<v1::ListUseRequest>,
-    ) -> Result<Response<v1::ListUseResponse>, Status> {
+    ) -> Reply<v1::ListUseResponse> {
         let (metadata, _, message) = request.into_parts();
         let view = self.seen(&metadata, message.freshness.as_ref()).await?;
         let own = self.host_use(view.whole()?);

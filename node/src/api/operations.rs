@@ -8,11 +8,11 @@ use domain::{
     operation::{Class, OperationCommand},
 };
 use proto::{convert, v1, v1::operations_server::Operations};
-use tonic::{Request, Response, Status};
+use tonic::{Request, Response};
 
 use super::{
-    Api,
-    change::{answer, mint, not_found},
+    Api, Reply,
+    change::{mint, not_found},
     errors,
     list::{Lazy, page},
 };
@@ -37,11 +37,11 @@ impl Api {
         mutation: Option<v1::Mutation>,
         asked: Asked,
         how: impl Fn(OperationId) -> OperationCommand + Send + Sync,
-    ) -> Result<Response<v1::Outcome>, Status> {
-        let changed = self.change(mutation, &asked, |seen, _| {
+    ) -> Reply {
+        self.change_as("novacron::api::operations::Asked", mutation, &asked, |asked, seen, _| {
             Ok(Command::Operation(how(seen.operation(&asked.operation)?.id)))
-        });
-        Ok(answer(changed.await?))
+        })
+        .await
     }
 }
 
@@ -50,7 +50,7 @@ impl Operations for Api {
     async fn get_operation(
         &self,
         request: Request<v1::GetOperationRequest>,
-    ) -> Result<Response<v1::Operation>, Status> {
+    ) -> Reply<v1::Operation> {
         let message = request.into_inner();
         let view = self.view(message.freshness.as_ref()).await?;
         Ok(Response::new(view.show_operation(view.operation(&message.operation)?)))
@@ -59,7 +59,7 @@ impl Operations for Api {
     async fn list_operations(
         &self,
         request: Request<v1::ListOperationsRequest>,
-    ) -> Result<Response<v1::ListOperationsResponse>, Status> {
+    ) -> Reply<v1::ListOperationsResponse> {
         let message = request.into_inner();
         let view = self.view(message.freshness.as_ref()).await?;
         let rows = view.operations().map(|row| Lazy::new(row.id, || view.show_operation(row)));
@@ -71,7 +71,7 @@ impl Operations for Api {
     async fn wait_operation(
         &self,
         request: Request<v1::WaitOperationRequest>,
-    ) -> Result<Response<v1::Operation>, Status> {
+    ) -> Reply<v1::Operation> {
         let message = request.into_inner();
         let timeout_ms = match message.timeout_ms {
             0 => WAIT_MS_DEFAULT,
@@ -89,53 +89,36 @@ impl Operations for Api {
         Ok(Response::new(seen.show_operation(seen.operation(&message.operation)?)))
     }
 
-    async fn cancel_operation(
-        &self,
-        request: Request<v1::CancelOperationRequest>,
-    ) -> Result<Response<v1::Outcome>, Status> {
+    async fn cancel_operation(&self, request: Request<v1::CancelOperationRequest>) -> Reply {
         let v1::CancelOperationRequest { mutation, operation } = request.into_inner();
         let how = |operation| OperationCommand::Cancel { operation };
         self.ask(mutation, Asked { operation, verb: "cancel".to_owned() }, how).await
     }
 
-    async fn retry_operation(
-        &self,
-        request: Request<v1::RetryOperationRequest>,
-    ) -> Result<Response<v1::Outcome>, Status> {
+    async fn retry_operation(&self, request: Request<v1::RetryOperationRequest>) -> Reply {
         let v1::RetryOperationRequest { mutation, operation } = request.into_inner();
         let how = |operation| OperationCommand::Retry { operation };
         self.ask(mutation, Asked { operation, verb: "retry".to_owned() }, how).await
     }
 
-    async fn resume_operation(
-        &self,
-        request: Request<v1::ResumeOperationRequest>,
-    ) -> Result<Response<v1::Outcome>, Status> {
+    async fn resume_operation(&self, request: Request<v1::ResumeOperationRequest>) -> Reply {
         let v1::ResumeOperationRequest { mutation, operation } = request.into_inner();
         let how = |operation| OperationCommand::Resume { operation };
         self.ask(mutation, Asked { operation, verb: "resume".to_owned() }, how).await
     }
 
-    async fn abandon_operation(
-        &self,
-        request: Request<v1::AbandonOperationRequest>,
-    ) -> Result<Response<v1::Outcome>, Status> {
+    async fn abandon_operation(&self, request: Request<v1::AbandonOperationRequest>) -> Reply {
         let v1::AbandonOperationRequest { mutation, operation } = request.into_inner();
         let how = |operation| OperationCommand::Abandon { operation };
         self.ask(mutation, Asked { operation, verb: "abandon".to_owned() }, how).await
     }
 
-    async fn probe_hosts(
-        &self,
-        request: Request<v1::ProbeHostsRequest>,
-    ) -> Result<Response<v1::Outcome>, Status> {
-        let mut message = request.into_inner();
-        let mutation = message.mutation.take();
-        let class = match message.class.as_str() {
+    async fn probe_hosts(&self, request: Request<v1::ProbeHostsRequest>) -> Reply {
+        let class = match request.get_ref().class.as_str() {
             "" => Class::MonitoringAlerts,
             text => convert::operation::class(text).map_err(errors::rejected)?,
         };
-        let probed = self.change(mutation, &message, |seen, operation| {
+        self.change(request, |message, seen, operation| {
             let state = seen.whole()?;
             let hosts: Vec<HostId> = if message.hosts.is_empty() {
                 let heard = state.hosts.values().filter(|host| host.is_reachable());
@@ -149,14 +132,14 @@ impl Operations for Api {
             };
             let hosts = hosts.into_iter().map(|host| (host, mint())).collect();
             Ok(Command::Operation(OperationCommand::Probe { operation, class, hosts }))
-        });
-        Ok(answer(probed.await?))
+        })
+        .await
     }
 
     async fn list_queues(
         &self,
         request: Request<v1::ListQueuesRequest>,
-    ) -> Result<Response<v1::ListQueuesResponse>, Status> {
+    ) -> Reply<v1::ListQueuesResponse> {
         let view = self.view(request.into_inner().freshness.as_ref()).await?;
         let state = view.whole()?;
         let queues = Class::ALL.map(|class| convert::operation::queue(state, class));

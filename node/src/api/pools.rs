@@ -5,7 +5,7 @@ use proto::{convert, v1, v1::pools_server::Pools};
 use tonic::{Request, Response, Status};
 
 use super::{
-    Api,
+    Api, Reply,
     change::not_found,
     errors,
     list::{Lazy, page},
@@ -30,10 +30,7 @@ fn known(all: Vec<Pool>, text: &str) -> Result<Pool, Status> {
 
 #[tonic::async_trait]
 impl Pools for Api {
-    async fn get_pool(
-        &self,
-        request: Request<v1::GetPoolRequest>,
-    ) -> Result<Response<v1::Pool>, Status> {
+    async fn get_pool(&self, request: Request<v1::GetPoolRequest>) -> Reply<v1::Pool> {
         let message = request.into_inner();
         let view = self.view(message.freshness.as_ref()).await?;
         let state = view.whole()?;
@@ -44,7 +41,7 @@ impl Pools for Api {
     async fn list_pools(
         &self,
         request: Request<v1::ListPoolsRequest>,
-    ) -> Result<Response<v1::ListPoolsResponse>, Status> {
+    ) -> Reply<v1::ListPoolsResponse> {
         let message = request.into_inner();
         let view = self.view(message.freshness.as_ref()).await?;
         let state = view.whole()?;

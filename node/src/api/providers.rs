@@ -20,8 +20,8 @@ use proto::{convert, v1, v1::providers_server::Providers};
 use tonic::{Code, Request, Response, Status};
 
 use super::{
-    Api, auth,
-    change::{answer, etag, mint, not_found},
+    Api, Reply, auth,
+    change::{etag, mint, not_found},
     errors::{self, Refused},
     find,
     list::{Lazy, page},
@@ -85,18 +85,14 @@ impl Api {
 
 #[tonic::async_trait]
 impl Providers for Api {
-    async fn create_provider(
-        &self,
-        request: Request<v1::CreateProviderRequest>,
-    ) -> Result<Response<v1::Outcome>, Status> {
-        let mut message = request.into_inner();
-        let mutation = message.mutation.take();
+    async fn create_provider(&self, mut request: Request<v1::CreateProviderRequest>) -> Reply {
+        let message = request.get_mut();
         let sealer = Sealer::new(&self.files.authority);
         let file = std::mem::take(&mut message.credentials);
         message.credentials = sealer.mark(&file);
         // A retry is answered without asking the cloud again.
-        if let Some(before) = self.answered_before(mutation.as_ref(), &message).await? {
-            return Ok(answer(before));
+        if let Some(before) = self.answered_before(message).await? {
+            return Ok(before);
         }
         let name = convert::name("name", &message.name).map_err(errors::rejected)?;
         let limit = Spend {
@@ -122,7 +118,7 @@ impl Providers for Api {
         };
         let account = access.open().await?;
         let provider: ProviderId = mint();
-        let created = self.change(mutation, &message, |seen, _| {
+        self.change(request, |message, seen, _| {
             let (state, text) = (seen.whole()?, account.credentials.to_bytes());
             Ok(Command::Provider(ProviderCommand::Create {
                 provider,
@@ -134,14 +130,11 @@ impl Providers for Api {
                 limit,
                 zones: zone_names::hosts(state, &name, &account.zones),
             }))
-        });
-        Ok(answer(created.await?))
+        })
+        .await
     }
 
-    async fn get_provider(
-        &self,
-        request: Request<v1::GetProviderRequest>,
-    ) -> Result<Response<v1::Provider>, Status> {
+    async fn get_provider(&self, request: Request<v1::GetProviderRequest>) -> Reply<v1::Provider> {
         let message = request.into_inner();
         let view = self.view(message.freshness.as_ref()).await?;
         let row = known(&view, &message.provider)?;
@@ -151,7 +144,7 @@ impl Providers for Api {
     async fn list_providers(
         &self,
         request: Request<v1::ListProvidersRequest>,
-    ) -> Result<Response<v1::ListProvidersResponse>, Status> {
+    ) -> Reply<v1::ListProvidersResponse> {
         let message = request.into_inner();
         let view = self.view(message.freshness.as_ref()).await?;
         let state = view.whole()?;
@@ -163,23 +156,19 @@ impl Providers for Api {
         Ok(Response::new(v1::ListProvidersResponse { providers, next_page_token, revision }))
     }
 
-    async fn update_provider(
-        &self,
-        request: Request<v1::UpdateProviderRequest>,
-    ) -> Result<Response<v1::Outcome>, Status> {
-        let mut message = request.into_inner();
-        let mutation = message.mutation.take();
+    async fn update_provider(&self, mut request: Request<v1::UpdateProviderRequest>) -> Reply {
+        let message = request.get_mut();
         let sealer = Sealer::new(&self.files.authority);
         let file = std::mem::take(&mut message.credentials);
         let mut account = None;
         if !file.is_empty() {
             message.credentials = sealer.mark(&file);
-            if let Some(before) = self.answered_before(mutation.as_ref(), &message).await? {
-                return Ok(answer(before));
+            if let Some(before) = self.answered_before(message).await? {
+                return Ok(before);
             }
-            account = Some(self.reopen(&message, &file).await?);
+            account = Some(self.reopen(message, &file).await?);
         }
-        let updated = self.change(mutation, &message, |seen, _| {
+        self.change(request, |message, seen, _| {
             let (state, row) = (seen.whole()?, known(seen, &message.provider)?);
             let seal = |account: &Account| {
                 sealer.seal(state, &account.credentials.to_bytes(), &row.id.to_string())
@@ -195,49 +184,34 @@ impl Providers for Api {
                 limit: (limit != row.limit).then_some(limit),
                 etag: etag(message.etag),
             }))
-        });
-        Ok(answer(updated.await?))
+        })
+        .await
     }
 
-    async fn map_image(
-        &self,
-        request: Request<v1::MapImageRequest>,
-    ) -> Result<Response<v1::Outcome>, Status> {
-        let mut message = request.into_inner();
-        let mutation = message.mutation.take();
-        let mapped = self.change(mutation, &message, |seen, _| {
+    async fn map_image(&self, request: Request<v1::MapImageRequest>) -> Reply {
+        self.change(request, |message, seen, _| {
             Ok(Command::Provider(ProviderCommand::MapImage {
                 provider: known(seen, &message.provider)?.id,
                 region: message.region.clone(),
                 image: seen.image("", &message.image)?.id,
                 called: Some(message.called.clone()).filter(|called| !called.is_empty()),
             }))
-        });
-        Ok(answer(mapped.await?))
+        })
+        .await
     }
 
-    async fn adjust_prices(
-        &self,
-        request: Request<v1::AdjustPricesRequest>,
-    ) -> Result<Response<v1::Outcome>, Status> {
-        let mut message = request.into_inner();
-        let mutation = message.mutation.take();
-        let adjusted = self.change(mutation, &message, |seen, _| {
+    async fn adjust_prices(&self, request: Request<v1::AdjustPricesRequest>) -> Reply {
+        self.change(request, |message, seen, _| {
             Ok(Command::Provider(ProviderCommand::AdjustPrices {
                 provider: known(seen, &message.provider)?.id,
                 percent: message.percent,
             }))
-        });
-        Ok(answer(adjusted.await?))
+        })
+        .await
     }
 
-    async fn set_price(
-        &self,
-        request: Request<v1::SetPriceRequest>,
-    ) -> Result<Response<v1::Outcome>, Status> {
-        let mut message = request.into_inner();
-        let mutation = message.mutation.take();
-        let set = self.change(mutation, &message, |seen, _| {
+    async fn set_price(&self, request: Request<v1::SetPriceRequest>) -> Reply {
+        self.change(request, |message, seen, _| {
             let price = message.price_micros_per_hour;
             Ok(Command::Provider(ProviderCommand::SetPrice {
                 provider: known(seen, &message.provider)?.id,
@@ -245,55 +219,38 @@ impl Providers for Api {
                 machine: message.machine.clone(),
                 price_micros_per_hour: (price > 0).then_some(price),
             }))
-        });
-        Ok(answer(set.await?))
+        })
+        .await
     }
 
-    async fn get_currency(
-        &self,
-        request: Request<v1::GetCurrencyRequest>,
-    ) -> Result<Response<v1::Currency>, Status> {
+    async fn get_currency(&self, request: Request<v1::GetCurrencyRequest>) -> Reply<v1::Currency> {
         let view = self.view(request.into_inner().freshness.as_ref()).await?;
         Ok(Response::new(convert::provider::currency(&view.whole()?.currency())))
     }
 
-    async fn set_currency(
-        &self,
-        request: Request<v1::SetCurrencyRequest>,
-    ) -> Result<Response<v1::Outcome>, Status> {
-        let mut message = request.into_inner();
-        let mutation = message.mutation.take();
-        let set = self.change(mutation, &message, |_, _| {
+    async fn set_currency(&self, request: Request<v1::SetCurrencyRequest>) -> Reply {
+        self.change(request, |message, _, _| {
             let (code, dollar_micros) = (message.code.to_ascii_uppercase(), message.dollar_micros);
             Ok(Command::Provider(ProviderCommand::SetCurrency { code, dollar_micros }))
-        });
-        Ok(answer(set.await?))
+        })
+        .await
     }
 
-    async fn confirm_provider(
-        &self,
-        request: Request<v1::ConfirmProviderRequest>,
-    ) -> Result<Response<v1::Outcome>, Status> {
-        let mut message = request.into_inner();
-        let mutation = message.mutation.take();
-        let confirmed = self.change(mutation, &message, |seen, _| {
+    async fn confirm_provider(&self, request: Request<v1::ConfirmProviderRequest>) -> Reply {
+        self.change(request, |message, seen, _| {
             let provider = known(seen, &message.provider)?.id;
             Ok(Command::Provider(ProviderCommand::Confirm { provider }))
-        });
-        Ok(answer(confirmed.await?))
+        })
+        .await
     }
 
-    async fn delete_provider(
-        &self,
-        request: Request<v1::DeleteProviderRequest>,
-    ) -> Result<Response<v1::Outcome>, Status> {
-        let mut message = request.into_inner();
-        let mutation = message.mutation.take();
-        if let Some(before) = self.answered_before(mutation.as_ref(), &message).await? {
-            return Ok(answer(before));
+    async fn delete_provider(&self, request: Request<v1::DeleteProviderRequest>) -> Reply {
+        let message = request.get_ref();
+        if let Some(before) = self.answered_before(message).await? {
+            return Ok(before);
         }
-        let abandon = self.check_deletion(&message).await?;
-        let deleted = self.change(mutation, &message, |seen, _| {
+        let abandon = self.check_deletion(message).await?;
+        self.change(request, |message, seen, _| {
             let (state, row) = (seen.whole()?, known(seen, &message.provider)?);
             // Before protocol 6 the state machine does not check this, and always abandons.
             if !state.has(Feature::CheckedProviderDeletion) && !abandon {
@@ -301,14 +258,11 @@ impl Providers for Api {
             }
             let abandon = abandon && state.has(Feature::CheckedProviderDeletion);
             Ok(Command::Provider(ProviderCommand::Delete { provider: row.id, abandon }))
-        });
-        Ok(answer(deleted.await?))
+        })
+        .await
     }
 
-    async fn upload_image(
-        &self,
-        request: Request<v1::UploadImageRequest>,
-    ) -> Result<Response<v1::Outcome>, Status> {
+    async fn upload_image(&self, request: Request<v1::UploadImageRequest>) -> Reply {
         let message = request.into_inner();
         let _place = self.uploads.take(&auth::caller()?)?;
         let map = |called: &str, validate_only| {
@@ -338,7 +292,7 @@ impl Providers for Api {
     async fn list_offers(
         &self,
         request: Request<v1::ListOffersRequest>,
-    ) -> Result<Response<v1::ListOffersResponse>, Status> {
+    ) -> Reply<v1::ListOffersResponse> {
         let message = request.into_inner();
         let view = self.view(message.freshness.as_ref()).await?;
         let (state, row) = (view.whole()?, known(&view, &message.provider)?);

@@ -1,9 +1,9 @@
 //! A search over all that a caller sees.
 
 use proto::{convert::invalid, v1, v1::searches_server::Searches};
-use tonic::{Request, Response, Status};
+use tonic::{Request, Response};
 
-use super::{Api, errors};
+use super::{Api, Reply, errors};
 
 const LIMIT_DEFAULT: u32 = 5;
 const LIMIT_MAX: u32 = 50;
@@ -12,10 +12,7 @@ const BYTES_MAX: usize = 63;
 
 #[tonic::async_trait]
 impl Searches for Api {
-    async fn search(
-        &self,
-        request: Request<v1::SearchRequest>,
-    ) -> Result<Response<v1::SearchResponse>, Status> {
+    async fn search(&self, request: Request<v1::SearchRequest>) -> Reply<v1::SearchResponse> {
         let v1::SearchRequest { q, limit } = request.into_inner();
         let begin = q.trim().to_lowercase();
         if begin.is_empty() || begin.len() > BYTES_MAX {

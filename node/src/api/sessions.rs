@@ -9,10 +9,10 @@ use domain::{
 use proto::{convert, v1, v1::sessions_server::Sessions};
 use tonic::{Request, Response, Status, metadata::MetadataValue};
 
-use super::{Api, auth, errors};
+use super::{Api, Reply, auth, errors};
 
 /// An answer with a cookie.
-fn with_cookie<T>(answer: T, cookie: String) -> Result<Response<T>, Status> {
+fn with_cookie<T>(answer: T, cookie: String) -> Reply<T> {
     let mut response = Response::new(answer);
     let cookie = MetadataValue::try_from(cookie);
     let cookie = cookie.map_err(|error| Status::internal(error.to_string()))?;
@@ -25,7 +25,7 @@ impl Sessions for Api {
     async fn create_session(
         &self,
         request: Request<v1::CreateSessionRequest>,
-    ) -> Result<Response<v1::Session>, Status> {
+    ) -> Reply<v1::Session> {
         // People paste it with the end of the line.
         let ((credential, session), secret) =
             self.gate.sign_in(request.get_ref().secret.trim()).await?;
@@ -33,10 +33,7 @@ impl Sessions for Api {
         with_cookie(session, auth::keep(Some(&secret)))
     }
 
-    async fn get_session(
-        &self,
-        _: Request<v1::GetSessionRequest>,
-    ) -> Result<Response<v1::Session>, Status> {
+    async fn get_session(&self, _: Request<v1::GetSessionRequest>) -> Reply<v1::Session> {
         let (credential, session) = self.gate.own()?;
         Ok(Response::new(convert::session::session(&credential, session.as_deref())))
     }
@@ -44,7 +41,7 @@ impl Sessions for Api {
     async fn delete_session(
         &self,
         _: Request<v1::DeleteSessionRequest>,
-    ) -> Result<Response<v1::DeleteSessionResponse>, Status> {
+    ) -> Reply<v1::DeleteSessionResponse> {
         let command = match (auth::caller()?.session, self.gate.own()?) {
             (Some(session), _) => Command::Session(SessionCommand::End { session }),
             (None, (row, _)) if row.login.is_some() => {
@@ -63,7 +60,7 @@ impl Sessions for Api {
     async fn create_session_code(
         &self,
         _: Request<v1::CreateSessionCodeRequest>,
-    ) -> Result<Response<v1::SessionCode>, Status> {
+    ) -> Reply<v1::SessionCode> {
         let ((_, session), code) = self.gate.invite().await?;
         let expires_at = session.map(|session| convert::time(session.ends_wall_ms));
         Ok(Response::new(v1::SessionCode { code, expires_at: expires_at.unwrap_or_default() }))
@@ -72,14 +69,14 @@ impl Sessions for Api {
     async fn list_sign_ins(
         &self,
         _: Request<v1::ListSignInsRequest>,
-    ) -> Result<Response<v1::ListSignInsResponse>, Status> {
+    ) -> Reply<v1::ListSignInsResponse> {
         Ok(Response::new(v1::ListSignInsResponse { issuers: self.gate.issuers() }))
     }
 
     async fn begin_sign_in(
         &self,
         request: Request<v1::BeginSignInRequest>,
-    ) -> Result<Response<v1::BeginSignInResponse>, Status> {
+    ) -> Reply<v1::BeginSignInResponse> {
         let (url, away) = self.send_away(request.into_inner()).await?;
         with_cookie(v1::BeginSignInResponse { url }, auth::send_away(&away))
     }
@@ -87,7 +84,7 @@ impl Sessions for Api {
     async fn finish_sign_in(
         &self,
         request: Request<v1::FinishSignInRequest>,
-    ) -> Result<Response<v1::Session>, Status> {
+    ) -> Reply<v1::Session> {
         let headers = request.metadata().clone().into_headers();
         let ((credential, session), secret) = self.take_back(&headers, request.get_ref()).await?;
         let session = convert::session::session(&credential, session.as_deref());
@@ -97,14 +94,14 @@ impl Sessions for Api {
     async fn begin_device_sign_in(
         &self,
         request: Request<v1::BeginDeviceSignInRequest>,
-    ) -> Result<Response<v1::BeginDeviceSignInResponse>, Status> {
+    ) -> Reply<v1::BeginDeviceSignInResponse> {
         Ok(Response::new(self.make_code(request.into_inner()).await?))
     }
 
     async fn finish_device_sign_in(
         &self,
         request: Request<v1::FinishDeviceSignInRequest>,
-    ) -> Result<Response<v1::FinishDeviceSignInResponse>, Status> {
+    ) -> Reply<v1::FinishDeviceSignInResponse> {
         Ok(Response::new(self.look_at_code(&request.get_ref().ticket).await?))
     }
 }

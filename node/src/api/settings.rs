@@ -5,19 +5,16 @@ use domain::{
     setting::{DEFINITIONS, Key, SettingCommand},
 };
 use proto::{convert, v1, v1::settings_server::Settings};
-use tonic::{Request, Response, Status};
+use tonic::{Request, Response};
 
-use super::{
-    Api,
-    change::{answer, not_found},
-};
+use super::{Api, Reply, change::not_found};
 
 #[tonic::async_trait]
 impl Settings for Api {
     async fn list_settings(
         &self,
         request: Request<v1::ListSettingsRequest>,
-    ) -> Result<Response<v1::ListSettingsResponse>, Status> {
+    ) -> Reply<v1::ListSettingsResponse> {
         let view = self.view(request.into_inner().freshness.as_ref()).await?;
         let state = view.whole()?;
         let settings = DEFINITIONS.iter().map(|row| convert::setting::setting(state, row));
@@ -25,20 +22,15 @@ impl Settings for Api {
         Ok(Response::new(v1::ListSettingsResponse { settings: settings.collect(), revision }))
     }
 
-    async fn set_setting(
-        &self,
-        request: Request<v1::SetSettingRequest>,
-    ) -> Result<Response<v1::Outcome>, Status> {
-        let mut message = request.into_inner();
-        let mutation = message.mutation.take();
-        let set = self.change(mutation, &message, |_, _| {
+    async fn set_setting(&self, request: Request<v1::SetSettingRequest>) -> Reply {
+        self.change(request, |message, _, _| {
             let key = Key::named(&message.setting)
                 .ok_or_else(|| not_found("setting", &message.setting))?;
             Ok(Command::Setting(match message.value {
                 Some(value) => SettingCommand::Set { key, value },
                 None => SettingCommand::Reset { key },
             }))
-        });
-        Ok(answer(set.await?))
+        })
+        .await
     }
 }

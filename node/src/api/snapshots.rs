@@ -7,12 +7,10 @@ use domain::{
     snapshot::SnapshotCommand,
 };
 use proto::{convert, v1, v1::snapshots_server::Snapshots};
-use tonic::{Request, Response, Status};
+use tonic::{Request, Response};
 
 use super::{
-    Api,
-    change::answer,
-    errors,
+    Api, Reply, errors,
     list::{Lazy, page},
 };
 
@@ -21,39 +19,30 @@ impl Api {
         &self,
         request: Request<v1::SnapshotRequest>,
         command: impl Fn(VmId, Name, OperationId) -> SnapshotCommand + Send + Sync,
-    ) -> Result<Response<v1::Outcome>, Status> {
-        let mut message = request.into_inner();
-        let mutation = message.mutation.take();
-        let name = convert::name("snapshot", &message.snapshot).map_err(errors::rejected)?;
-        let changed = self.change(mutation, &message, |seen, operation| {
+    ) -> Reply {
+        let name =
+            convert::name("snapshot", &request.get_ref().snapshot).map_err(errors::rejected)?;
+        self.change(request, |message, seen, operation| {
             let vm = seen.vm(&message.project, &message.vm)?.id;
             Ok(Command::Snapshot(command(vm, name.clone(), operation)))
-        });
-        Ok(answer(changed.await?))
+        })
+        .await
     }
 }
 
 #[tonic::async_trait]
 impl Snapshots for Api {
-    async fn create_snapshot(
-        &self,
-        request: Request<v1::CreateSnapshotRequest>,
-    ) -> Result<Response<v1::Outcome>, Status> {
-        let mut message = request.into_inner();
-        let mutation = message.mutation.take();
-        let name = convert::name("name", &message.name).map_err(errors::rejected)?;
-        let created = self.change(mutation, &message, |seen, operation| {
+    async fn create_snapshot(&self, request: Request<v1::CreateSnapshotRequest>) -> Reply {
+        let name = convert::name("name", &request.get_ref().name).map_err(errors::rejected)?;
+        self.change(request, |message, seen, operation| {
             let vm = seen.vm(&message.project, &message.vm)?.id;
             let (name, must_freeze) = (name.clone(), message.must_freeze);
             Ok(Command::Snapshot(SnapshotCommand::Create { vm, name, must_freeze, operation }))
-        });
-        Ok(answer(created.await?))
+        })
+        .await
     }
 
-    async fn get_snapshot(
-        &self,
-        request: Request<v1::GetSnapshotRequest>,
-    ) -> Result<Response<v1::Snapshot>, Status> {
+    async fn get_snapshot(&self, request: Request<v1::GetSnapshotRequest>) -> Reply<v1::Snapshot> {
         let message = request.into_inner();
         let view = self.view(message.freshness.as_ref()).await?;
         let vm = view.vm(&message.project, &message.vm)?;
@@ -63,7 +52,7 @@ impl Snapshots for Api {
     async fn list_snapshots(
         &self,
         request: Request<v1::ListSnapshotsRequest>,
-    ) -> Result<Response<v1::ListSnapshotsResponse>, Status> {
+    ) -> Reply<v1::ListSnapshotsResponse> {
         let message = request.into_inner();
         let view = self.view(message.freshness.as_ref()).await?;
         let project = view.project(&message.project)?;
@@ -84,17 +73,11 @@ impl Snapshots for Api {
         Ok(Response::new(v1::ListSnapshotsResponse { snapshots, next_page_token, revision }))
     }
 
-    async fn delete_snapshot(
-        &self,
-        request: Request<v1::SnapshotRequest>,
-    ) -> Result<Response<v1::Outcome>, Status> {
+    async fn delete_snapshot(&self, request: Request<v1::SnapshotRequest>) -> Reply {
         self.change_snapshot(request, |vm, name, _| SnapshotCommand::Delete { vm, name }).await
     }
 
-    async fn roll_back_vm(
-        &self,
-        request: Request<v1::SnapshotRequest>,
-    ) -> Result<Response<v1::Outcome>, Status> {
+    async fn roll_back_vm(&self, request: Request<v1::SnapshotRequest>) -> Reply {
         self.change_snapshot(request, |vm, name, operation| SnapshotCommand::RollBack {
             vm,
             name,

@@ -12,7 +12,7 @@ use proto::{convert::invalid, v1};
 use tonic::{Request, Response, Status, metadata::MetadataMap};
 
 use super::{
-    Api,
+    Api, Reply,
     auth::{self, Caller},
     errors,
     line::{Port, guest},
@@ -67,7 +67,7 @@ impl Api {
     pub(super) async fn ticket(
         &self,
         request: Request<v1::CreateTicketRequest>,
-    ) -> Result<Response<v1::Ticket>, Status> {
+    ) -> Reply<v1::Ticket> {
         let (metadata, _, message) = request.into_parts();
         let port = Port::ALL.into_iter().find(|port| port.as_str() == message.to);
         let unknown = || errors::rejected(invalid("to", "must be console or screen"));

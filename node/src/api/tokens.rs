@@ -10,8 +10,8 @@ use raft_store::identity;
 use tonic::{Request, Response, Status};
 
 use super::{
-    Api,
-    change::{answer, mint},
+    Api, Reply,
+    change::mint,
     errors,
     list::{Lazy, page},
     secret::{JoinSecret, fresh_secret},
@@ -26,9 +26,8 @@ impl Tokens for Api {
     async fn create_token(
         &self,
         request: Request<v1::CreateTokenRequest>,
-    ) -> Result<Response<v1::CreateTokenResponse>, Status> {
-        let mut message = request.into_inner();
-        let mutation = message.mutation.take();
+    ) -> Reply<v1::CreateTokenResponse> {
+        let message = request.get_ref();
         let node = match message.node.as_str() {
             "" => None,
             name => Some(convert::name("node", name).map_err(errors::rejected)?),
@@ -43,7 +42,7 @@ impl Tokens for Api {
         };
         let (id, secret): (TokenId, _) = (mint(), fresh_secret());
         let expires_wall_ms = wall_ms() + u64::from(ttl_s) * 1_000;
-        let created = self.change(mutation, &message, |_, _| {
+        let created = self.change(request, |_, _, _| {
             Ok(Command::Token(TokenCommand::Create {
                 token: id,
                 secret_sha256: Digest::sha256(secret.as_bytes()),
@@ -51,16 +50,16 @@ impl Tokens for Api {
                 expires_wall_ms,
             }))
         });
-        let outcome = created.await?;
+        let outcome = created.await?.into_inner();
         let shown = outcome.object == id.to_string();
         let token = if shown { self.join_secret(secret)? } else { String::new() };
-        Ok(Response::new(v1::CreateTokenResponse { outcome: Some(outcome.into()), token }))
+        Ok(Response::new(v1::CreateTokenResponse { outcome: Some(outcome), token }))
     }
 
     async fn list_tokens(
         &self,
         request: Request<v1::ListTokensRequest>,
-    ) -> Result<Response<v1::ListTokensResponse>, Status> {
+    ) -> Reply<v1::ListTokensResponse> {
         let message = request.into_inner();
         let view = self.view(message.freshness.as_ref()).await?;
         let (rows, now) = (view.whole()?.tokens.values(), wall_ms());
@@ -70,16 +69,10 @@ impl Tokens for Api {
         Ok(Response::new(v1::ListTokensResponse { tokens, next_page_token, revision }))
     }
 
-    async fn revoke_token(
-        &self,
-        request: Request<v1::RevokeTokenRequest>,
-    ) -> Result<Response<v1::Outcome>, Status> {
-        let mut message = request.into_inner();
-        let mutation = message.mutation.take();
-        let token: TokenId = convert::id("token", &message.token).map_err(errors::rejected)?;
-        let revoked = self
-            .change(mutation, &message, |_, _| Ok(Command::Token(TokenCommand::Revoke { token })));
-        Ok(answer(revoked.await?))
+    async fn revoke_token(&self, request: Request<v1::RevokeTokenRequest>) -> Reply {
+        let token: TokenId =
+            convert::id("token", &request.get_ref().token).map_err(errors::rejected)?;
+        self.change(request, |_, _, _| Ok(Command::Token(TokenCommand::Revoke { token }))).await
     }
 }
 

@@ -25,7 +25,7 @@ use tokio::{
 use tonic::{Request, Response, Status, Streaming};
 
 use super::{
-    Api, auth, errors,
+    Api, Reply, auth, errors,
     relay::{NODE_TIMEOUT, is_passed_on, pass_on},
 };
 
@@ -41,7 +41,7 @@ impl Uploads for Api {
     async fn upload_image_file(
         &self,
         request: Request<Streaming<v1::UploadImageFileRequest>>,
-    ) -> Result<Response<v1::UploadImageFileResponse>, Status> {
+    ) -> Reply<v1::UploadImageFileResponse> {
         let caller = auth::caller()?;
         let mut pieces = request.into_inner();
         let first = next(&mut pieces).await?;
@@ -106,7 +106,7 @@ impl Api {
     pub(super) async fn upload_piece(
         &self,
         request: Request<v1::UploadImagePieceRequest>,
-    ) -> Result<Response<v1::UploadImagePieceResponse>, Status> {
+    ) -> Reply<v1::UploadImagePieceResponse> {
         let seen = self.gate.latest()?;
         let own = seen.node(self.gate.node());
         let own = own.ok_or_else(|| Status::unavailable("the node is not yet a member"))?;

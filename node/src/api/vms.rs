@@ -18,11 +18,11 @@ use proto::{
     convert, v1,
     v1::{vms_client::VmsClient, vms_server::Vms},
 };
-use tonic::{Request, Response, Status};
+use tonic::{Request, Response};
 
 use super::{
-    Api,
-    change::{answer, etag, mint, not_found},
+    Api, Reply,
+    change::{etag, mint, not_found},
     errors,
     hosts::host,
     relay::{Driven, pass_on, within},
@@ -30,32 +30,11 @@ use super::{
 
 const MESSAGE: &str = "novacron.v1.Vm";
 
-impl Api {
-    /// A change of one existing VM.
-    async fn change_vm<M: prost::Message>(
-        &self,
-        mutation: Option<v1::Mutation>,
-        message: &M,
-        of: (&str, &str),
-        command: impl Fn(VmId, OperationId) -> Result<VmCommand, Rejected> + Send + Sync,
-    ) -> Result<Response<v1::Outcome>, Status> {
-        let changed = self.change(mutation, message, |seen, operation| {
-            Ok(Command::Vm(command(seen.vm(of.0, of.1)?.id, operation)?))
-        });
-        Ok(answer(changed.await?))
-    }
-}
-
 #[tonic::async_trait]
 impl Vms for Api {
-    async fn create_vm(
-        &self,
-        request: Request<v1::CreateVmRequest>,
-    ) -> Result<Response<v1::Outcome>, Status> {
-        let mut message = request.into_inner();
-        let mutation = message.mutation.take();
+    async fn create_vm(&self, request: Request<v1::CreateVmRequest>) -> Reply {
         let id: VmId = mint();
-        let created = self.change(mutation, &message, |seen, operation| {
+        self.change(request, |message, seen, operation| {
             let (project, start) = (seen.project(&message.project)?, !message.stopped);
             let Some(from) = &message.from else {
                 let (name, spec) =
@@ -77,128 +56,93 @@ impl Vms for Api {
             let of = (source.id, snapshot.name.clone());
             let (vm, spec) = (id, spec.into());
             Ok(Command::Vm(VmCommand::Clone { vm, of, project, name, spec, start, operation }))
-        });
-        Ok(answer(created.await?))
+        })
+        .await
     }
 
     async fn get_adoptable_vm(
         &self,
         request: Request<v1::GetAdoptableVmRequest>,
-    ) -> Result<Response<v1::AdoptableVm>, Status> {
+    ) -> Reply<v1::AdoptableVm> {
         self.adoptable_vm(request).await
     }
 
-    async fn adopt_vm(
-        &self,
-        request: Request<v1::AdoptVmRequest>,
-    ) -> Result<Response<v1::Outcome>, Status> {
+    async fn adopt_vm(&self, request: Request<v1::AdoptVmRequest>) -> Reply {
         self.adopt(request).await
     }
 
-    async fn get_vm(&self, request: Request<v1::GetVmRequest>) -> Result<Response<v1::Vm>, Status> {
+    async fn get_vm(&self, request: Request<v1::GetVmRequest>) -> Reply<v1::Vm> {
         let message = request.into_inner();
         let view = self.view(message.freshness.as_ref()).await?;
         Ok(Response::new(view.show_vm(view.vm(&message.project, &message.vm)?)))
     }
 
-    async fn list_vms(
-        &self,
-        request: Request<v1::ListVmsRequest>,
-    ) -> Result<Response<v1::ListVmsResponse>, Status> {
+    async fn list_vms(&self, request: Request<v1::ListVmsRequest>) -> Reply<v1::ListVmsResponse> {
         Ok(Response::new(self.list(request.into_inner()).await?))
     }
 
-    async fn update_vm(
-        &self,
-        request: Request<v1::UpdateVmRequest>,
-    ) -> Result<Response<v1::Outcome>, Status> {
-        let mut message = request.into_inner();
-        let mutation = message.mutation.take();
-        let spec = convert::vm::read_spec(message.spec.clone()).map_err(errors::rejected)?;
-        let of = (message.project.as_str(), message.vm.as_str());
-        self.change_vm(mutation, &message, of, |vm, _| {
+    async fn update_vm(&self, request: Request<v1::UpdateVmRequest>) -> Reply {
+        let spec =
+            convert::vm::read_spec(request.get_ref().spec.clone()).map_err(errors::rejected)?;
+        self.change(request, |message, seen, _| {
+            let vm = seen.vm(&message.project, &message.vm)?.id;
             let patch = SpecPatch { whole: Some(Box::new(spec.clone())), ..SpecPatch::default() };
-            Ok(VmCommand::Update { vm, patch: Box::new(patch), etag: etag(message.etag) })
+            Ok(Command::Vm(VmCommand::Update {
+                vm,
+                patch: Box::new(patch),
+                etag: etag(message.etag),
+            }))
         })
         .await
     }
 
-    async fn start_vm(
-        &self,
-        request: Request<v1::VmActionRequest>,
-    ) -> Result<Response<v1::Outcome>, Status> {
+    async fn start_vm(&self, request: Request<v1::VmActionRequest>) -> Reply {
         self.act(request, "start", |vm, operation| VmCommand::Start { vm, operation }).await
     }
 
-    async fn stop_vm(
-        &self,
-        request: Request<v1::StopVmRequest>,
-    ) -> Result<Response<v1::Outcome>, Status> {
-        let mut message = request.into_inner();
-        let mutation = message.mutation.take();
-        let of = (message.project.as_str(), message.vm.as_str());
-        self.change_vm(mutation, &message, of, |vm, operation| {
-            Ok(VmCommand::Stop { vm, force: message.force, operation })
+    async fn stop_vm(&self, request: Request<v1::StopVmRequest>) -> Reply {
+        self.change(request, |message, seen, operation| {
+            let vm = seen.vm(&message.project, &message.vm)?.id;
+            Ok(Command::Vm(VmCommand::Stop { vm, force: message.force, operation }))
         })
         .await
     }
 
-    async fn reboot_vm(
-        &self,
-        request: Request<v1::RebootVmRequest>,
-    ) -> Result<Response<v1::Outcome>, Status> {
+    async fn reboot_vm(&self, request: Request<v1::RebootVmRequest>) -> Reply {
         let v1::RebootVmRequest { mutation, project, vm, force } = request.into_inner();
         let name = if force { "reset" } else { "reboot" };
         let request = Request::new(v1::VmActionRequest { mutation, project, vm });
         self.act(request, name, |vm, operation| VmCommand::Reboot { vm, force, operation }).await
     }
 
-    async fn pause_vm(
-        &self,
-        request: Request<v1::VmActionRequest>,
-    ) -> Result<Response<v1::Outcome>, Status> {
+    async fn pause_vm(&self, request: Request<v1::VmActionRequest>) -> Reply {
         self.act(request, "pause", |vm, operation| VmCommand::Pause { vm, operation }).await
     }
 
-    async fn resume_vm(
-        &self,
-        request: Request<v1::VmActionRequest>,
-    ) -> Result<Response<v1::Outcome>, Status> {
+    async fn resume_vm(&self, request: Request<v1::VmActionRequest>) -> Reply {
         self.act(request, "resume", |vm, operation| VmCommand::Resume { vm, operation }).await
     }
 
-    async fn act_on_vms(
-        &self,
-        request: Request<v1::ActOnVmsRequest>,
-    ) -> Result<Response<v1::Outcome>, Status> {
-        self.act_on_many(request.into_inner()).await
+    async fn act_on_vms(&self, request: Request<v1::ActOnVmsRequest>) -> Reply {
+        self.act_on_many(request).await
     }
 
     async fn get_console_log(
         &self,
         request: Request<v1::GetConsoleLogRequest>,
-    ) -> Result<Response<v1::ConsoleLog>, Status> {
+    ) -> Reply<v1::ConsoleLog> {
         self.console_log(request).await
     }
 
-    async fn get_picture(
-        &self,
-        request: Request<v1::GetPictureRequest>,
-    ) -> Result<Response<v1::Picture>, Status> {
+    async fn get_picture(&self, request: Request<v1::GetPictureRequest>) -> Reply<v1::Picture> {
         self.picture(request).await
     }
 
-    async fn create_ticket(
-        &self,
-        request: Request<v1::CreateTicketRequest>,
-    ) -> Result<Response<v1::Ticket>, Status> {
+    async fn create_ticket(&self, request: Request<v1::CreateTicketRequest>) -> Reply<v1::Ticket> {
         self.ticket(request).await
     }
 
-    async fn get_vm_usage(
-        &self,
-        request: Request<v1::GetVmUsageRequest>,
-    ) -> Result<Response<v1::VmUsage>, Status> {
+    async fn get_vm_usage(&self, request: Request<v1::GetVmUsageRequest>) -> Reply<v1::VmUsage> {
         let message = request.get_ref();
         let view = self.view(None).await?;
         let instance = view.instance(view.vm(&message.project, &message.vm)?);
@@ -219,14 +163,10 @@ impl Vms for Api {
         }
     }
 
-    async fn migrate_vm(
-        &self,
-        request: Request<v1::MigrateVmRequest>,
-    ) -> Result<Response<v1::Outcome>, Status> {
-        let mut message = request.into_inner();
-        let mutation = message.mutation.take();
-        let (wish, priority) = convert::vm::read_migration(&message).map_err(errors::rejected)?;
-        let migrated = self.change(mutation, &message, |seen, operation| {
+    async fn migrate_vm(&self, request: Request<v1::MigrateVmRequest>) -> Reply {
+        let (wish, priority) =
+            convert::vm::read_migration(request.get_ref()).map_err(errors::rejected)?;
+        self.change(request, |message, seen, operation| {
             let row = seen.vm(&message.project, &message.vm)?;
             let to = match message.host.as_str() {
                 "" => None,
@@ -238,28 +178,23 @@ impl Vms for Api {
                 }
             };
             Ok(Command::Vm(VmCommand::Migrate { vm: row.id, to, wish, priority, operation }))
-        });
-        Ok(answer(migrated.await?))
+        })
+        .await
     }
 
-    async fn move_vm_disks(
-        &self,
-        request: Request<v1::MoveVmDisksRequest>,
-    ) -> Result<Response<v1::Outcome>, Status> {
-        let mut message = request.into_inner();
-        let mutation = message.mutation.take();
-        let pool = convert::pool(&message.pool).map_err(errors::rejected)?;
-        let moved = self.change(mutation, &message, |seen, operation| {
+    async fn move_vm_disks(&self, request: Request<v1::MoveVmDisksRequest>) -> Reply {
+        let pool = convert::pool(&request.get_ref().pool).map_err(errors::rejected)?;
+        self.change(request, |message, seen, operation| {
             let vm = seen.vm(&message.project, &message.vm)?.id;
             Ok(Command::Vm(VmCommand::MoveDisks { vm, pool: pool.clone(), operation }))
-        });
-        Ok(answer(moved.await?))
+        })
+        .await
     }
 
     async fn explain_vm(
         &self,
         request: Request<v1::ExplainVmRequest>,
-    ) -> Result<Response<v1::ExplainVmResponse>, Status> {
+    ) -> Reply<v1::ExplainVmResponse> {
         let message = request.into_inner();
         let view = self.view(message.freshness.as_ref()).await?;
         let (state, row) = (view.whole()?, view.vm(&message.project, &message.vm)?);
@@ -279,22 +214,14 @@ impl Vms for Api {
         }))
     }
 
-    async fn plan_vms(
-        &self,
-        request: Request<v1::PlanVmsRequest>,
-    ) -> Result<Response<v1::PlanVmsResponse>, Status> {
+    async fn plan_vms(&self, request: Request<v1::PlanVmsRequest>) -> Reply<v1::PlanVmsResponse> {
         Ok(Response::new(self.plan(request.into_inner()).await?))
     }
 
-    async fn delete_vm(
-        &self,
-        request: Request<v1::DeleteVmRequest>,
-    ) -> Result<Response<v1::Outcome>, Status> {
-        let mut message = request.into_inner();
-        let mutation = message.mutation.take();
-        let of = (message.project.as_str(), message.vm.as_str());
-        self.change_vm(mutation, &message, of, |vm, operation| {
-            Ok(VmCommand::Delete { vm, etag: etag(message.etag), operation })
+    async fn delete_vm(&self, request: Request<v1::DeleteVmRequest>) -> Reply {
+        self.change(request, |message, seen, operation| {
+            let vm = seen.vm(&message.project, &message.vm)?.id;
+            Ok(Command::Vm(VmCommand::Delete { vm, etag: etag(message.etag), operation }))
         })
         .await
     }
@@ -318,16 +245,13 @@ impl Api {
         request: Request<v1::VmActionRequest>,
         verb: &str,
         command: impl Fn(VmId, OperationId) -> VmCommand + Send + Sync,
-    ) -> Result<Response<v1::Outcome>, Status> {
-        let message = request.into_inner();
-        let verb = Verb {
-            name: verb.to_owned(),
-            project: message.project.clone(),
-            vm: message.vm.clone(),
-        };
-        let of = (message.project.as_str(), message.vm.as_str());
-        self.change_vm(message.mutation, &verb, of, |vm, operation| Ok(command(vm, operation)))
-            .await
+    ) -> Reply {
+        let v1::VmActionRequest { mutation, project, vm } = request.into_inner();
+        let verb = Verb { name: verb.to_owned(), project, vm };
+        self.change_as("novacron::api::vms::Verb", mutation, &verb, |verb, seen, operation| {
+            Ok(Command::Vm(command(seen.vm(&verb.project, &verb.vm)?.id, operation)))
+        })
+        .await
     }
 }
 

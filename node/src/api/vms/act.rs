@@ -8,11 +8,12 @@ use domain::{
 };
 use proto::{convert::invalid, v1};
 use serde::Deserialize;
-use tonic::{Response, Status};
+use tonic::Request;
 
 use super::{Api, MESSAGE};
 use crate::api::{
-    change::{answer, mint, not_found},
+    Reply,
+    change::{mint, not_found},
     errors,
     filter::Filter,
     visible::Visible,
@@ -20,21 +21,17 @@ use crate::api::{
 };
 
 impl Api {
-    pub(super) async fn act_on_many(
-        &self,
-        mut message: v1::ActOnVmsRequest,
-    ) -> Result<Response<v1::Outcome>, Status> {
-        let mutation = message.mutation.take();
-        let action = read_action(&message.action).map_err(errors::rejected)?;
+    pub(super) async fn act_on_many(&self, request: Request<v1::ActOnVmsRequest>) -> Reply {
+        let action = read_action(&request.get_ref().action).map_err(errors::rejected)?;
         // This node may be behind, and whether VMs pass is not looked at again.
         let newest = self.view(None).await?;
-        let acted = self.change(mutation, &message, |_, operation| {
+        self.change(request, |message, _, operation| {
             let project = newest.one_or_all(&message.project)?;
-            let vms = chosen(&newest, &message)?;
+            let vms = chosen(&newest, message)?;
             let vms = vms.into_iter().map(|vm| (vm.id, mint())).collect();
             Ok(Command::Vm(VmCommand::Batch { operation, project, action, vms }))
-        });
-        Ok(answer(acted.await?))
+        })
+        .await
     }
 }
 

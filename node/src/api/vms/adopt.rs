@@ -17,6 +17,7 @@ use tonic::{Code, Request, Response, Status};
 
 use super::Api;
 use crate::api::{
+    Reply,
     change::{answer, mint, not_found},
     errors::{self, Refused},
     hosts::host,
@@ -32,7 +33,7 @@ impl Api {
     pub(super) async fn adoptable_vm(
         &self,
         request: Request<v1::GetAdoptableVmRequest>,
-    ) -> Result<Response<v1::AdoptableVm>, Status> {
+    ) -> Reply<v1::AdoptableVm> {
         let view = self.view(None).await?;
         let message = request.get_ref();
         let row = known(&view, &message.host)?;
@@ -45,27 +46,20 @@ impl Api {
         }
     }
 
-    pub(super) async fn adopt(
-        &self,
-        request: Request<v1::AdoptVmRequest>,
-    ) -> Result<Response<v1::Outcome>, Status> {
+    pub(super) async fn adopt(&self, request: Request<v1::AdoptVmRequest>) -> Reply {
         let view = self.view(None).await?;
         let row = known(&view, &request.get_ref().host)?;
         match self.driven(&view, row.id, request.metadata())? {
-            Driven::Here(local) => self.adopt_here(&local, request.into_inner()).await,
+            Driven::Here(local) => self.adopt_here(&local, request).await,
             Driven::There(node) => pass_on!(node, VmsClient<_>, adopt_vm, request),
         }
     }
 
-    async fn adopt_here(
-        &self,
-        local: &LocalHost,
-        mut message: v1::AdoptVmRequest,
-    ) -> Result<Response<v1::Outcome>, Status> {
-        let mutation = message.mutation.take();
+    async fn adopt_here(&self, local: &LocalHost, request: Request<v1::AdoptVmRequest>) -> Reply {
+        let message = request.get_ref();
         // Whoever asks again finds no such domain any more.
-        if let Some(outcome) = self.answered_before(mutation.as_ref(), &message).await? {
-            return Ok(answer(outcome));
+        if let Some(outcome) = self.answered_before(message).await? {
+            return Ok(outcome);
         }
         let mut view = self.view(None).await?;
         let found = look(local, &message.domain).await?;
@@ -75,7 +69,7 @@ impl Api {
         };
         expect_whole(&found, message.accept_losses).map_err(errors::rejected)?;
         let instance = mint();
-        let command = |seen: &Visible, operation: OperationId| -> Result<Command, Rejected> {
+        let command = |message: &v1::AdoptVmRequest, seen: &Visible, operation: OperationId| {
             let name = if message.name.is_empty() { &found.name } else { &message.name };
             Ok(Command::Vm(VmCommand::Adopt(Box::new(Adoption {
                 vm: found.vm,
@@ -91,9 +85,9 @@ impl Api {
         };
         if view.whole()?.image_named(&found.spec.image).is_none() {
             let image = image(found.spec.image.clone());
-            if mutation.as_ref().is_some_and(|mutation| mutation.validate_only) {
+            if message.mutation.as_ref().is_some_and(|mutation| mutation.validate_only) {
                 view.try_out(None, image).map_err(errors::rejected)?;
-                let adopt = command(&view, mint()).map_err(errors::rejected)?;
+                let adopt = command(message, &view, mint()).map_err(errors::rejected)?;
                 return view.try_out(None, adopt).map(answer).map_err(errors::rejected);
             }
             match self.gate.propose(None, image).await {
@@ -102,7 +96,7 @@ impl Api {
                 made => drop(made?),
             }
         }
-        self.change(mutation, &message, command).await.map(answer)
+        self.change(request, command).await
     }
 }
 
