@@ -1,9 +1,17 @@
 //! Requests that name an object wherever they can.
 
-use prost_reflect::{Kind, MessageDescriptor, OneofDescriptor};
+use prost_reflect::{FieldDescriptor, Kind, MessageDescriptor, OneofDescriptor};
 use serde_json::{Map, Value, json};
 
 use crate::call::Answer;
+
+/// Text fields that name no object of a project.
+const PLAIN_TEXTS: &str = "\
+    api_address author by called class client_id client_secret cmdline code cpu disk_bus \
+    endpoint failover failover_after filter firmware group groups_claim holder hosts kind kinds \
+    machine network_config of origin peer_address profile proof query reason recovery_key region \
+    regions remove run_policy scopes secret severity sha256 signal signing_request since state \
+    store_id summary test ticket until upload url user_data when_silent";
 
 /// What requests name.
 #[derive(Clone, Debug)]
@@ -18,12 +26,12 @@ impl Target {
         Target { project, objects: [name; 4].map(str::to_owned) }
     }
 
-    /// What a field of a request holds; nothing where that does not matter. A field that is not known here has to be
-    /// added: else nobody would notice what its call gives away.
-    fn value(&self, field: &str) -> Option<Value> {
+    /// Returns the value for a request field, or `None` to leave it out. Panics on an unknown text field: it might name an
+    /// object, and the test would miss what its call reveals.
+    fn value(&self, field: &FieldDescriptor) -> Option<Value> {
         let [vm, image, operation, credential] = &self.objects;
         let text = |text: &str| Some(text.into());
-        match field {
+        match field.name() {
             "project" => text(self.project),
             "vm" => text(vm),
             "image" => text(image),
@@ -43,129 +51,8 @@ impl Target {
             "vcpus" => Some(1.into()),
             "memory_mib" => Some(64.into()),
             "timeout_ms" | "size_mib" => Some(1.into()),
-            // Looks, amounts and rules for them.
-            "abandon"
-            | "accept_losses"
-            | "api_address"
-            | "apart_from"
-            | "author"
-            | "bandwidth_mib_per_second"
-            | "bridges"
-            | "bytes_max"
-            | "by"
-            | "called"
-            | "class"
-            | "client_id"
-            | "client_secret"
-            | "cmdline"
-            | "code"
-            | "connections"
-            | "counts"
-            | "cpu"
-            | "credentials"
-            | "data"
-            | "deadline_ms"
-            | "deadline_ms_per_gib"
-            | "delete_with_vm"
-            | "deletion_protection"
-            | "disks"
-            | "discard_secrets"
-            | "disk_bus"
-            | "disk_mib"
-            | "dollar_micros"
-            | "downtime_ms"
-            | "end_guest"
-            | "endpoint"
-            | "etag"
-            | "failover"
-            | "failover_after"
-            | "failover_priority"
-            | "fence"
-            | "files"
-            | "filter"
-            | "firmware"
-            | "for_ms"
-            | "force"
-            | "freshness"
-            | "from"
-            | "group"
-            | "groups_claim"
-            | "holder"
-            | "host_labels"
-            | "hosts"
-            | "id"
-            | "isolated"
-            | "kind"
-            | "kinds"
-            | "labels"
-            | "limit"
-            | "machine"
-            | "must_freeze"
-            | "near"
-            | "network_config"
-            | "never_slow_down"
-            | "nics"
-            | "of"
-            | "offers"
-            | "offset"
-            | "operations"
-            | "origin"
-            | "scopes"
-            | "state"
-            | "ticket"
-            | "url"
-            | "page"
-            | "percent"
-            | "peer_address"
-            | "placement"
-            | "pools"
-            | "price_max_micros_per_hour"
-            | "price_micros_per_hour"
-            | "priority"
-            | "profile"
-            | "proof"
-            | "protocol_max"
-            | "query"
-            | "quota"
-            | "reason"
-            | "recovery_key"
-            | "region"
-            | "regions"
-            | "remove"
-            | "rent"
-            | "replaces"
-            | "root_disk_mib"
-            | "rounds_max"
-            | "run_policy"
-            | "scoring"
-            | "secret"
-            | "set"
-            | "severity"
-            | "sha256"
-            | "signal"
-            | "signing_request"
-            | "since"
-            | "since_revision"
-            | "since_seconds"
-            | "size_bytes"
-            | "stalled_downtime_ms"
-            | "step_seconds"
-            | "stopped"
-            | "store_id"
-            | "summary"
-            | "test"
-            | "tpm"
-            | "ttl_seconds"
-            | "until"
-            | "upload"
-            | "user_data"
-            | "user_data_bytes"
-            | "value"
-            | "vcpus_max"
-            | "wait_ms"
-            | "wall_ms"
-            | "when_silent"
-            | "within_ms" => None,
+            _ if field.kind() != Kind::String => None,
+            name if PLAIN_TEXTS.split(' ').any(|plain| plain == name) => None,
             unknown => panic!("say what requests are to hold in the field {unknown}"),
         }
     }
@@ -184,7 +71,7 @@ impl Target {
                 ("spec" | "policy" | "rule" | "what" | "vms", Kind::Message(of)) => {
                     Some(self.message(&of))
                 }
-                (name, _) => self.value(name),
+                _ => self.value(&field),
             };
             let value = value.map(|value| if field.is_list() { json!([value]) } else { value });
             fields.extend(value.map(|value| (field.json_name().to_owned(), value)));
