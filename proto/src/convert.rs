@@ -24,6 +24,7 @@ pub mod volume;
 
 use domain::{
     envelope::Outcome,
+    event::RowKey,
     label::{LabelKey, Labels},
     name::Name,
     rejected::{Rejected, Violation},
@@ -36,10 +37,22 @@ impl From<Outcome> for v1::Outcome {
     fn from(outcome: Outcome) -> v1::Outcome {
         v1::Outcome {
             kind: outcome.kind,
+            key: outcome.object.clone(),
             object: outcome.object,
             operation: outcome.operation.map(|id| id.to_string()).unwrap_or_default(),
             revision: outcome.revision.as_u64(),
         }
+    }
+}
+
+/// Returns the `key` of a change. Stored outcomes hold only one part of a compound row key, so that part is used.
+#[expect(clippy::wildcard_enum_match_arm, reason = "outcomes name all other rows as events do")]
+fn change_key(row: &RowKey, object: &str) -> String {
+    match row {
+        RowKey::Snapshot((_, name)) | RowKey::Lock((_, name)) => name.to_string(),
+        RowKey::Alert((rule, _)) => rule.to_string(),
+        RowKey::Member((_, _, who)) => who.as_str().to_owned(),
+        _ => object.to_owned(),
     }
 }
 

@@ -1,8 +1,9 @@
-//! `event list` shows objects as they were after each event.
+//! Events show objects as they were after each change, under the key that the outcome has.
 
-use serde_json::Value;
+use http::Method;
+use serde_json::{Value, json};
 
-use crate::{desk::Desk, harness::Lab};
+use crate::{desk::Desk, faces::rest_at, harness::Lab, identity::Provider};
 
 /// Returns the VMs and hosts of all events, oldest first.
 fn objects(desk: &Desk) -> Vec<Value> {
@@ -48,5 +49,40 @@ async fn later_changes_do_not_alter_listed_events() {
     ] {
         assert!(rest.any(|seen| seen == step), "{step} is missing in {story:?}");
     }
+    lab.cluster.stop().await;
+}
+
+/// Makes a change, and checks that its event has exactly one change with the outcome's kind and key. Returns the key.
+async fn key_of(lab: &Lab, path: &str, body: Value) -> Value {
+    let (_, outcome) = rest_at(lab, 0, Method::POST, path, Some(body)).await;
+    let (_, listed) = rest_at(lab, 0, Method::GET, "/v1/events", None).await;
+    let mut events = listed["events"].as_array().unwrap().iter();
+    let event = events.find(|event| event["revision"] == outcome["revision"]);
+    let event = event.unwrap_or_else(|| panic!("{path} has no event: {outcome}"));
+    let changes = event["changes"].as_array().unwrap().iter();
+    let same = changes.filter(|it| it["kind"] == outcome["kind"] && it["key"] == outcome["key"]);
+    assert_eq!(same.count(), 1, "{outcome} in {event}");
+    outcome["key"].clone()
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_outcome_and_its_change_have_the_same_key() {
+    let lab = Lab::start(1, 1, 0).await;
+    let provider = Provider::start().await;
+    assert!(key_of(&lab, "/v1/images", json!({"name": "tiny"})).await.is_string());
+    Desk::new(&lab).ok("vm create web --image tiny");
+    let snapshots = "/v1/projects/default/vms/web/snapshots";
+    assert_eq!(key_of(&lab, snapshots, json!({"name": "nightly"})).await, "nightly");
+
+    let issuer = json!({"name": "corp", "url": provider.url, "clientId": "novacron"});
+    assert_eq!(key_of(&lab, "/v1/issuers", issuer).await, "corp");
+    let member = json!({"issuer": "corp", "group": "it/ops", "role": "viewer"});
+    assert_eq!(key_of(&lab, "/v1/members", member).await, "it/ops");
+
+    let lock = "/v1/projects/default/locks/deploy";
+    let acquire = Some(json!({"owner": "ci", "ttlMs": 60_000}));
+    let (_, held) = rest_at(&lab, 0, Method::POST, &format!("{lock}:acquire"), acquire).await;
+    let release = json!({"fence": held["fence"]});
+    assert_eq!(key_of(&lab, &format!("{lock}:release"), release).await, "deploy");
     lab.cluster.stop().await;
 }

@@ -28,12 +28,14 @@ pub fn event(
     let changes = event.changes.iter().filter(|row| wanted(row));
     let changes = changes.filter_map(|row| {
         let (project, name) = name_of(state, names, event, row);
+        let change = change(state, event, row)?;
         Some(v1::Change {
+            key: super::change_key(&row.key(), &change.object),
             name: name.to_owned(),
             project: project.to_owned(),
             verb: description::verb(event, row).to_owned(),
             by: named_author(state, author_of(event, row)),
-            ..change(state, event, row)?
+            ..change
         })
     });
     v1::Event {

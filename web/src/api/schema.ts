@@ -263,6 +263,8 @@ export interface components {
             deleted?: boolean;
             host?: components["schemas"]["Host"];
             image?: components["schemas"]["Image"];
+            /** @description Equals `key` in the outcome of the request. The same as `object`, except that a snapshot, lock or member has only its own name here, and an alert that of its rule. */
+            key?: string;
             /**
              * @description project, node, token, credential, session, issuer, member, setting, migration policy, alert rule, alert, silence, image, data key, provider, region, currency, host, vm, volume, snapshot, operation or lock. A change of a VM's instance is a change of the VM.
              * @enum {string}
@@ -1425,6 +1427,8 @@ export interface components {
         };
         /** @description The answer to an accepted change. */
         Outcome: {
+            /** @description Equals `key` of the object's change in the event at `revision`. */
+            key?: string;
             /** @description The kind of object that changed, such as `vm` or `image`. */
             kind?: string;
             /** @description The object's id, or its name if it has no id. */
