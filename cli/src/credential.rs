@@ -11,6 +11,7 @@ use crate::{
     access::NewAccess,
     all_pages, call,
     output::{Column, at, column, wide},
+    project::Owner,
     when,
 };
 
@@ -21,6 +22,12 @@ pub enum CredentialVerb {
     #[command(
         after_help = "Examples:\n  novacron credential create alice --role operator --ttl 90d --access-out alice.json\n  novacron credential create ci --role operator --project red --access-out ci.json\n\nWith the file, alice runs `novacron context add NAME alice.json`."
     )]
+    #[command(mut_arg(
+        "project",
+        Owner::help(
+            "The only project in which it holds the role: a service account. Default: the whole cluster or, for whoever has the credential of a project, that one"
+        )
+    ))]
     Create {
         /// The name of the credential.
         name: String,
@@ -30,17 +37,8 @@ pub enum CredentialVerb {
         /// The role: viewer, operator or admin.
         #[arg(long, default_value = "viewer")]
         role: String,
-        /// The only project in which it holds the role: a service account. Default: the whole cluster or, for whoever
-        /// has the credential of a project, that one.
-        #[arg(
-            short,
-            long,
-            env = "NOVACRON_PROJECT",
-            value_name = "NAME",
-            default_value = "",
-            hide_default_value = true
-        )]
-        project: String,
+        #[command(flatten)]
+        owner: Owner,
         /// How long the credential is valid: seconds, or with a unit as in 90d; 0 for 90 days.
         #[arg(long, value_name = "TIME", default_value = "0", value_parser = when::seconds)]
         ttl: u32,
@@ -53,16 +51,8 @@ pub enum CredentialVerb {
     Revoke {
         /// The name or id of the credential.
         name: String,
-        /// The project that it is for. Default: as for `create`.
-        #[arg(
-            short,
-            long,
-            env = "NOVACRON_PROJECT",
-            value_name = "NAME",
-            default_value = "",
-            hide_default_value = true
-        )]
-        project: String,
+        #[command(flatten)]
+        owner: Owner,
     },
 }
 
@@ -81,7 +71,7 @@ const COLUMNS: &[Column] = &[
 pub(crate) async fn run(session: &Session, verb: CredentialVerb) -> Result<()> {
     let mutation = session.client.mutation().await?;
     match verb {
-        CredentialVerb::Create { name, access_out, role, project, ttl } => {
+        CredentialVerb::Create { name, access_out, role, owner: Owner { project }, ttl } => {
             session.expect_owner(&project).await?;
             let file = access_out.map(NewAccess::prepare).transpose()?;
             let what = format!("credential {name} created");
@@ -114,7 +104,7 @@ pub(crate) async fn run(session: &Session, verb: CredentialVerb) -> Result<()> {
                 all_pages!(session, CredentialsClient<_>, list_credentials, request, credentials);
             session.output.rows(&rows, COLUMNS)
         }
-        CredentialVerb::Revoke { name, project } => {
+        CredentialVerb::Revoke { name, owner: Owner { project } } => {
             session.expect_owner(&project).await?;
             let what = format!("credential {name} revoked");
             let request = v1::RevokeCredentialRequest { mutation, credential: name, project };

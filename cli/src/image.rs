@@ -19,6 +19,7 @@ use crate::{
     download,
     output::{self, Column, at, column, number, wide},
     progress::Transfer,
+    project::Owner,
     source::{Local, Source, is_address},
     text::read_text,
 };
@@ -61,23 +62,14 @@ pub enum ImageVerb {
     },
 }
 
-/// Whose image it is.
-#[derive(Args, Clone, Debug)]
-pub struct Owner {
-    /// The only project that may use the image. Default: all projects or, with the credential of a project, that one.
-    #[arg(
-        short,
-        long,
-        env = "NOVACRON_PROJECT",
-        value_name = "NAME",
-        default_value = "",
-        hide_default_value = true
-    )]
-    project: String,
-}
-
 /// What an image is made of.
 #[derive(Args, Clone, Debug)]
+#[command(mut_arg(
+    "project",
+    Owner::help(
+        "The only project that may use the image. Default: all projects or, with the credential of a project, that one"
+    )
+))]
 pub struct Create {
     /// The name of the image. Default: made from the well-known name.
     #[arg(required_unless_present = "from")]

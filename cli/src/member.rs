@@ -7,6 +7,7 @@ use client::v1::{self, members_client::MembersClient};
 use crate::{
     Session, all_pages, call,
     output::{Column, at, column},
+    project::Owner,
 };
 
 /// What may be done with members.
@@ -38,6 +39,12 @@ pub enum Verb {
 
 /// A person or a group, and where they have the role.
 #[derive(Args, Clone, Debug)]
+#[command(mut_arg(
+    "project",
+    Owner::help(
+        "The only project in which they have the role. Default: the whole cluster or, for whoever has the credential of a project, that one"
+    )
+))]
 pub struct Who {
     /// The issuer that knows them.
     #[arg(long, value_name = "NAME")]
@@ -48,17 +55,8 @@ pub struct Who {
     /// Everybody in a group.
     #[arg(long, value_name = "NAME", conflicts_with = "user")]
     group: Option<String>,
-    /// The only project in which they have the role. Default: the whole cluster or, for whoever has the credential of a
-    /// project, that one.
-    #[arg(
-        short,
-        long,
-        env = "NOVACRON_PROJECT",
-        value_name = "NAME",
-        default_value = "",
-        hide_default_value = true
-    )]
-    project: String,
+    #[command(flatten)]
+    owner: Owner,
 }
 
 impl Who {
@@ -80,7 +78,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
         Verb::Add { who, role } => {
             let what = format!("{} has the role {role}", who.called());
             let mutation = session.client.mutation().await?;
-            let Who { issuer, user, group, project } = who;
+            let Who { issuer, user, group, owner: Owner { project } } = who;
             let (user, group) = (user.unwrap_or_default(), group.unwrap_or_default());
             let request = v1::AddMemberRequest { mutation, issuer, user, group, role, project };
             let outcome = call!(session, MembersClient<_>, add_member, request).await?;
@@ -94,7 +92,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
         Verb::Remove { who } => {
             let what = format!("{} removed", who.called());
             let mutation = session.client.mutation().await?;
-            let Who { issuer, user, group, project } = who;
+            let Who { issuer, user, group, owner: Owner { project } } = who;
             let (user, group) = (user.unwrap_or_default(), group.unwrap_or_default());
             let request = v1::RemoveMemberRequest { mutation, issuer, user, group, project };
             let outcome = call!(session, MembersClient<_>, remove_member, request).await?;

@@ -1,7 +1,7 @@
 //! Projects.
 
 use anyhow::Result;
-use clap::{Args, Subcommand};
+use clap::{Arg, Args, Subcommand};
 use client::v1::{self, clusters_client::ClustersClient, projects_client::ProjectsClient};
 use indicatif::BinaryBytes;
 use serde_json::Value;
@@ -12,6 +12,28 @@ use crate::{
     price,
     spec::parse_mib,
 };
+
+/// The project option of objects that belong either to one project or to the whole cluster.
+#[derive(Args, Clone, Debug)]
+pub struct Owner {
+    /// The project that it is for. Default: as for `create`.
+    #[arg(
+        short,
+        long,
+        env = "NOVACRON_PROJECT",
+        value_name = "NAME",
+        default_value = "",
+        hide_default_value = true
+    )]
+    pub(crate) project: String,
+}
+
+impl Owner {
+    /// Replaces the option's help, for `mut_arg`.
+    pub(crate) fn help(text: &'static str) -> impl FnOnce(Arg) -> Arg {
+        move |option| option.help(text)
+    }
+}
 
 /// What may be done with projects.
 #[derive(Clone, Debug, Subcommand)]
