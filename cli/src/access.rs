@@ -1,5 +1,7 @@
 //! Which cluster, and as whom.
 
+mod known_nodes;
+
 use std::{
     io::Write as _,
     os::unix::fs::MetadataExt,
@@ -13,7 +15,7 @@ use client::{Client, Options};
 use serde::{Deserialize, Serialize};
 use tempfile::NamedTempFile;
 
-use crate::{known_nodes, text::read_text};
+use crate::text::read_text;
 
 /// What is needed to talk to a cluster. `novacron init` and `novacron dev` write it.
 #[derive(Clone, Debug, Serialize, Deserialize)]

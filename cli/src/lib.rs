@@ -7,58 +7,26 @@
 #![allow(clippy::print_stdout, clippy::print_stderr, reason = "this is what speaks to people")]
 
 mod access;
-mod alert;
-mod apply;
 mod ask;
-mod catalogue;
-mod checksum;
-mod cluster;
+mod command;
 mod complete;
 mod confirm;
-mod console;
-mod context;
-mod credential;
-mod download;
-mod event;
 mod exit;
 mod finding;
-mod foreign;
-mod host;
-mod image;
-mod import;
-mod issuer;
-mod known_nodes;
-mod lock;
-mod login;
 mod manifest;
-mod member;
 mod metrics;
-mod migration_policy;
-mod operation;
 mod output;
-mod pool;
 mod price;
 mod progress;
-mod project;
-mod provider;
 mod report;
 mod scrape;
-mod screen;
-mod secret;
-mod setting;
-mod snapshot;
 mod source;
 mod spec;
-mod ssh;
 mod text;
-mod token;
-mod top;
-mod unpack;
-mod vm;
-mod volume;
 mod when;
 
 pub use access::{Access, AccessOptions, NewAccess};
+pub use command::Command;
 pub use complete::name_completion;
 pub use exit::{Exit, exit_code, is_told};
 pub use finding::{Finding, Verdict, report};
@@ -73,7 +41,7 @@ use std::{
 };
 
 use anyhow::Result;
-use clap::{Args, Subcommand};
+use clap::Args;
 use client::Client;
 use serde_json::Value;
 
@@ -143,117 +111,6 @@ impl Common {
     }
 }
 
-/// The operator commands.
-#[derive(Clone, Debug, Subcommand)]
-pub enum Command {
-    /// Create, run, change and delete VMs.
-    #[command(subcommand)]
-    Vm(vm::Verb),
-    /// Manage volumes, disks that outlive VMs.
-    #[command(subcommand)]
-    Volume(volume::Verb),
-    /// Show storage pools, which several hosts share, and how full they are.
-    #[command(subcommand)]
-    Pool(pool::Verb),
-    /// Take and manage snapshots of VMs.
-    #[command(subcommand)]
-    Snapshot(snapshot::Verb),
-    /// Manage the images that VMs boot from.
-    #[command(subcommand)]
-    Image(image::ImageVerb),
-    /// Manage projects, which keep the VMs, images and credentials of several teams apart.
-    #[command(subcommand)]
-    Project(project::Verb),
-    /// Create and update VMs from a manifest.
-    ///
-    /// Fields that the manifest does not set keep their values.
-    Apply(apply::Apply),
-    /// Show what `apply` would change, and on which hosts the VMs would run.
-    Plan(apply::Apply),
-    /// Show, drain and maintain hosts, the machines that run VMs.
-    #[command(subcommand)]
-    Host(host::HostVerb),
-    /// Manage accounts at clouds, in which machines are rented when the cluster's own hosts are full.
-    #[command(subcommand)]
-    Provider(provider::Verb),
-    /// Correct the prices of providers, for discounts and contracts.
-    #[command(subcommand)]
-    Price(price::Verb),
-    /// Set limits for live migrations, by project or label.
-    #[command(subcommand)]
-    MigrationPolicy(migration_policy::Verb),
-    /// Show, back up and change the cluster and its nodes.
-    #[command(subcommand)]
-    Cluster(cluster::Verb),
-    /// The same as `cluster status`.
-    #[command(hide = true)]
-    Status,
-    /// Show and change settings of the running cluster.
-    #[command(subcommand)]
-    Setting(setting::SettingVerb),
-    /// Manage the tokens with which new nodes join.
-    #[command(subcommand)]
-    Token(token::TokenVerb),
-    /// Sign in with an identity provider.
-    ///
-    /// It prints an address and a code, which you confirm in any browser. You are signed in for 8 hours.
-    Login(login::Login),
-    /// Sign out again.
-    Logout,
-    /// Manage the identity providers with which people sign in.
-    #[command(subcommand)]
-    Issuer(issuer::Verb),
-    /// Manage who has which role after signing in.
-    #[command(subcommand)]
-    Member(member::Verb),
-    /// Manage credentials for the API.
-    #[command(subcommand)]
-    Credential(credential::CredentialVerb),
-    /// Manage the key that encrypts secrets, such as the credentials of clouds.
-    #[command(subcommand)]
-    Secret(secret::Verb),
-    /// Acquire and release locks, for work that only one process may do at a time.
-    #[command(subcommand)]
-    Lock(lock::Verb),
-    /// Watch VMs, hosts, operations and nodes on the full screen.
-    Top(top::Top),
-    /// Show what happened in the cluster, when, and who requested it.
-    #[command(subcommand)]
-    Event(event::Verb),
-    /// Show, wait for and cancel operations, the long-running tasks of the cluster.
-    #[command(subcommand)]
-    Operation(operation::Verb),
-    /// List and acknowledge alerts.
-    Alert(alert::Alerts),
-    /// Manage alert rules, the conditions that raise alerts.
-    #[command(subcommand)]
-    AlertRule(alert::RuleVerb),
-    /// Mute the notifications of certain alerts for a while.
-    #[command(subcommand)]
-    Silence(alert::SilenceVerb),
-    /// Choose the cluster that commands go to.
-    #[command(subcommand)]
-    Context(context::Verb),
-}
-
-impl Command {
-    /// Whether it changes several objects, so that its answer is a list.
-    fn changes_many(&self) -> bool {
-        matches!(self, Command::Apply(_))
-            || matches!(self, Command::Vm(verb) if verb.changes_many())
-    }
-
-    /// Whether Ctrl-C is not for this program alone, but for what runs in the terminal.
-    fn owns_terminal(&self) -> bool {
-        matches!(
-            self,
-            Command::Top(_)
-                | Command::Vm(vm::Verb::Console { .. } | vm::Verb::Ssh(_))
-                | Command::Lock(lock::Verb::Run { .. })
-        )
-    }
-}
-
 /// What commands work with.
 struct Session {
     client: Client,
@@ -304,16 +161,8 @@ async fn perform(command: Command, common: Common) -> Result<()> {
     if std::env::var_os("TMPDIR").is_none() && large.is_dir() {
         let _ = tempfile::env::override_temp_dir(large);
     }
-    if let Command::Context(verb) = command {
-        return context::run(verb, &common.output);
-    }
-    if let Command::Image(image::ImageVerb::Catalogue(mirrors)) = &command {
-        return catalogue::show(&common.output, mirrors);
-    }
-    if let Command::Vm(vm::Verb::Import(import)) = &command
-        && import.dry_run
-    {
-        return import::show(import, &common.output);
+    if let Some(done) = command.run_offline(&common.output) {
+        return done;
     }
     let timeout = Duration::from_secs(common.timeout);
     let own_project = common.access.read()?.project;
@@ -332,7 +181,7 @@ async fn perform(command: Command, common: Common) -> Result<()> {
         eprintln!("--stale: lists show the data of one node, which may be outdated");
     }
     let (changes_many, owns_terminal) = (command.changes_many(), command.owns_terminal());
-    let work = dispatch(&session, command);
+    let work = command::dispatch(&session, command);
     let done = if owns_terminal {
         work.await
     } else {
@@ -349,39 +198,4 @@ async fn perform(command: Command, common: Common) -> Result<()> {
         session.print_answers(changes_many)?;
     }
     done
-}
-
-async fn dispatch(session: &Session, command: Command) -> Result<()> {
-    match command {
-        Command::Vm(verb) => vm::run(session, verb).await,
-        Command::Volume(verb) => volume::run(session, verb).await,
-        Command::Pool(verb) => pool::run(session, verb).await,
-        Command::Snapshot(verb) => snapshot::run(session, verb).await,
-        Command::Host(verb) => host::run(session, verb).await,
-        Command::Provider(verb) => provider::run(session, verb).await,
-        Command::Price(verb) => price::run(session, verb).await,
-        Command::Image(verb) => image::run(session, verb).await,
-        Command::Lock(verb) => lock::run(session, verb).await,
-        Command::Operation(verb) => operation::run(session, verb).await,
-        Command::Event(verb) => event::run(session, verb).await,
-        Command::Project(verb) => project::run(session, verb).await,
-        Command::MigrationPolicy(verb) => migration_policy::run(session, verb).await,
-        Command::Alert(alerts) => alert::run(session, alerts).await,
-        Command::AlertRule(verb) => alert::run_rule(session, verb).await,
-        Command::Silence(verb) => alert::run_silence(session, verb).await,
-        Command::Setting(verb) => setting::run(session, verb).await,
-        Command::Login(options) => login::login(session, options).await,
-        Command::Logout => login::logout(session).await,
-        Command::Issuer(verb) => issuer::run(session, verb).await,
-        Command::Member(verb) => member::run(session, verb).await,
-        Command::Credential(verb) => credential::run(session, verb).await,
-        Command::Secret(verb) => secret::run(session, verb).await,
-        Command::Token(verb) => token::run(session, verb).await,
-        Command::Cluster(verb) => cluster::run(session, verb).await,
-        Command::Status => cluster::run(session, cluster::Verb::Status).await,
-        Command::Apply(apply) => apply::run(session, apply).await,
-        Command::Plan(apply) => apply::plan(session, apply).await,
-        Command::Top(top) => top::run(session, top).await,
-        Command::Context(verb) => context::run(verb, &session.output),
-    }
 }

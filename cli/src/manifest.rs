@@ -14,10 +14,10 @@ use serde::Serialize;
 use serde_json::{Map, Value, json};
 
 use crate::{
+    command::vm,
     exit::Exit,
     spec::user_data,
     text::{NOT_TEXT, decode},
-    vm,
 };
 use field::Problems;
 use tree::Node;

@@ -7,8 +7,8 @@ use serde_json::Value;
 
 use crate::{
     Session, call,
+    command::vm::Project,
     output::{Column, Format, at, column},
-    vm::Project,
     when,
 };
 

@@ -1,13 +1,9 @@
 //! Prices of rented machines: `0.10/h`, or `72/month`. They are exact, so that a limit is one.
 
-mod verb;
-
 use domain::rental::per_hour;
 use serde_json::Value;
 
 use crate::output::number;
-pub use verb::Verb;
-pub(crate) use verb::run;
 
 /// The hours of a month, as clouds count them.
 const MONTH_HOURS: u64 = 730;
@@ -27,7 +23,7 @@ pub(crate) fn parse_or_none(text: &str) -> Result<u64, String> {
 }
 
 /// Reads what a US dollar costs; the answer is in millionths.
-fn parse_rate(text: &str) -> Result<u64, String> {
+pub(crate) fn parse_rate(text: &str) -> Result<u64, String> {
     amount(text).ok_or_else(|| "use an amount such as 0.92".to_owned())
 }
 

@@ -1,5 +1,11 @@
 //! Files of images as people have them: here or on the web, packed or not, and not always what they are said to be.
 
+pub(crate) mod catalogue;
+pub(crate) mod checksum;
+pub(crate) mod download;
+pub(crate) mod foreign;
+mod unpack;
+
 use std::{
     fs::File,
     io::{Read, Seek},
@@ -15,11 +21,8 @@ use domain::image::{
 };
 use tempfile::NamedTempFile;
 
-use crate::{
-    checksum::{Hashers, Kind, Sum, WrongSum, last_step},
-    download, foreign,
-    progress::Transfer,
-};
+use crate::progress::Transfer;
+use checksum::{Hashers, Kind, Sum, WrongSum, last_step};
 
 /// A file that is to be part of an image.
 pub(crate) struct Source {
@@ -94,7 +97,7 @@ impl Source {
                 transfer.advance(more);
                 expect_caller(waits)
             };
-            let unpacking = crate::unpack::unpack(packing, file, to, advance);
+            let unpacking = crate::source::unpack::unpack(packing, file, to, advance);
             hashers = Some(unpacking.with_context(|| {
                 format!(
                     "cannot unpack {from}; check that it is complete and that TMPDIR has free space"

@@ -10,7 +10,7 @@ use std::{
 
 use rustix::process::{Pid, Signal, kill_process};
 
-use crate::cgroup;
+use crate::fault::cgroup;
 
 /// The file in a lab's directory that names the process it belongs to.
 pub(crate) const OWNER: &str = "lab.pid";

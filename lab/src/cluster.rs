@@ -1,5 +1,11 @@
 //! A cluster of real processes: set up as on real machines, with `novacron init` and `join`.
 
+pub(crate) mod clients;
+mod config;
+mod extra_node;
+mod inspect;
+pub(crate) mod options;
+
 use std::{
     net::{Ipv4Addr, SocketAddr, TcpListener},
     ops::Range,
@@ -14,21 +20,21 @@ use std::{
 
 use crate::{
     apart::Apart,
-    config::{Config, Real},
     disk::Disk,
+    fault::wall_clock::WallClock,
     guard::{self, Boot},
     hypervisor::{self, Hypervisor, LIBVIRT_DRIVER},
     network::{BRIDGE, Network},
     node::Node,
-    options::{ClusterOptions, Fencing, Hosts, Storage},
     programs,
     root::Root,
-    wall_clock::WallClock,
     watchdog::Watchdog,
 };
 use anyhow::{Context, Result, bail, ensure};
 use cli::Access;
 use client::Client;
+use config::{Config, Real};
+use options::{ClusterOptions, Fencing, Hosts, Storage};
 
 /// A running cluster.
 pub struct Cluster {

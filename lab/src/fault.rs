@@ -1,9 +1,15 @@
 //! What can befall a cluster's nodes, and how it is seen to have happened: here their processes.
 
+pub(crate) mod cgroup;
+pub(crate) mod damage;
 mod disk;
 mod host;
 mod hypervisor;
+pub(crate) mod late;
 mod network;
+pub(crate) mod proxy;
+pub(crate) mod syncs;
+pub(crate) mod wall_clock;
 
 use std::{
     process::ExitStatus,
@@ -13,11 +19,9 @@ use std::{
 use anyhow::{Context, Result, ensure};
 use rustix::process::Signal;
 
-use crate::{
-    cgroup::{Limit, Limited},
-    cluster::{Cluster, PATIENCE},
-    wall_clock::WallClock,
-};
+use crate::cluster::{Cluster, PATIENCE};
+use cgroup::{Limit, Limited};
+use wall_clock::WallClock;
 
 /// What an actor says that panics because a test wants it: `actors::injected_panic` has the same words.
 pub const PLANTED: &str = "a test planted this panic";

@@ -19,7 +19,7 @@ use anyhow::{Context, Result, anyhow, bail, ensure};
 use rustix::thread::{LinkNameSpaceType, UnshareFlags, move_into_link_name_space, unshare_unsafe};
 use tokio::sync::oneshot;
 
-use crate::{late::Late, pki::Pki, programs};
+use crate::{fault::late::Late, pki::Pki, programs};
 
 /// Why this machine cannot have such networks, if it cannot.
 ///

@@ -15,11 +15,11 @@ use rustix::process::{Pid, Signal, kill_process, kill_process_group};
 use crate::{
     apart::Apart,
     disk::Disk,
+    fault::wall_clock::{self, WallClock},
     guard::{self, Boot},
     hypervisor::{self, Hypervisor},
     network::Space,
     power,
-    wall_clock::{self, WallClock},
     watchdog::Watchdog,
 };
 

@@ -1,11 +1,15 @@
 //! What hosts have written down of the guests that they executed.
 
+pub(crate) mod ledger;
+pub(crate) mod witness;
+
 use std::path::PathBuf;
 
 use anyhow::Result;
 use drivers::simulator::{self, Execution};
 
-use crate::{node::Node, witness::Witness};
+use crate::node::Node;
+use witness::Witness;
 
 /// Where hosts write it down, each with its name.
 #[derive(Clone, Debug)]

@@ -3,56 +3,40 @@
 //! The way of a request: [`measure`] (counts it, whatever becomes of it) → [`auth`] (who asks, how often, and whether they
 //! may) → the noun's handler, which reads through the [`gate`] what its caller may see, and has changes decided ([`change`]).
 
-mod alerts;
+// The handlers.
+mod service;
+
+// Every request passes these layers before its handler.
 mod auth;
-mod backups;
-mod change;
-mod changes;
-mod clusters;
-mod console;
-mod credentials;
-mod discovery;
-mod errors;
-mod events;
-mod filter;
-mod gate;
-mod gzip;
-mod hosts;
-mod images;
-mod issuers;
-mod line;
-mod list;
-mod locks;
-mod malformed;
 mod measure;
-mod members;
-mod migration_policies;
-mod monitoring;
-mod operations;
-mod orphans;
+
+// HTTP beside gRPC: REST, the dashboard's files and service discovery.
+mod discovery;
+mod gzip;
+mod malformed;
 mod pages;
-mod places;
-mod plan;
-mod pools;
-mod projects;
-mod providers;
-mod relay;
 mod rest;
-mod searches;
-mod secret;
-mod secrets;
-mod sessions;
-mod settings;
-mod sign_ins;
-mod snapshots;
-mod ticket;
-mod tokens;
-mod uploads;
+
+// Handlers read and change the cluster only through these.
+mod change;
+mod gate;
+mod relay;
 mod visible;
-mod vms;
-mod volumes;
-mod websocket;
+
+// Lists: pages, filters and queries.
+mod filter;
+mod list;
 mod words;
+
+// Connections to guests' consoles and screens.
+mod line;
+mod ticket;
+mod websocket;
+
+// Shared by all: errors, limits on open streams, and the format of secrets.
+mod errors;
+mod places;
+mod secret;
 
 #[doc(hidden)]
 pub use errors::rejected as refusal;
@@ -100,7 +84,7 @@ pub struct Api {
     /// So many files may come at one time.
     pub(crate) uploads: Arc<Places>,
     /// Files that come in pieces, each by a request of its own.
-    pub(crate) pieces: uploads::Pieces,
+    pub(crate) pieces: service::Pieces,
     /// So many streams of changes may be open at one time.
     pub(crate) streams: Arc<Places>,
     /// So many may watch at one time.

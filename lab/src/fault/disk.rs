@@ -2,12 +2,11 @@
 
 use anyhow::Result;
 
-use crate::{
-    cluster::Cluster,
+use super::{
     damage::{self, Flipped},
-    disk::Waiting,
     syncs::{TamperedSyncs, Tampering},
 };
+use crate::{cluster::Cluster, disk::Waiting};
 
 impl Cluster {
     /// Has every sync of a node's process fail, as on a disk that is broken, or take long.

@@ -8,10 +8,10 @@ use rustix::{
     process::{Pid, Signal, kill_process},
 };
 
+use super::proxy::Proxy;
 use crate::{
     cluster::{Cluster, PATIENCE},
     hypervisor::Hypervisor,
-    proxy::Proxy,
     rpc::Strike,
 };
 

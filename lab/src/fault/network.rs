@@ -4,7 +4,8 @@ use std::time::Duration;
 
 use anyhow::{Context, Result};
 
-use crate::{cluster::Cluster, late::Late, network::Network};
+use super::late::Late;
+use crate::{cluster::Cluster, network::Network};
 
 impl Cluster {
     /// Cuts links between hosts, each in the direction from → to, and no others.

@@ -1,0 +1,81 @@
+//! The nodes of each cluster that was asked, as it named them itself: an access file may name one alone, and that one
+//! may be gone.
+
+use std::{
+    io::Write as _,
+    os::unix::fs::DirBuilderExt as _,
+    path::{Path, PathBuf},
+};
+
+use anyhow::Result;
+
+use super::base;
+
+/// Where the nodes of the cluster with this name of its certificates are kept: those of another one are never taken
+/// for its own.
+fn file(base: &Path, server_name: &str) -> Option<PathBuf> {
+    let is_plain = |c: char| c.is_ascii_alphanumeric() || matches!(c, '.' | '-');
+    let good = !server_name.starts_with('.') && server_name.chars().all(is_plain);
+    (good && !server_name.is_empty())
+        .then(|| base.join("nodes").join(format!("{server_name}.json")))
+}
+
+/// `host:port` of the API of each node that was heard of; none when nothing is kept.
+pub(crate) fn nodes(server_name: &str) -> Vec<String> {
+    base().map(|base| read(&base, server_name)).unwrap_or_default()
+}
+
+/// Keeps the nodes that the cluster has named. Where that cannot be, the access file must do.
+pub(crate) fn keep(server_name: &str, nodes: &[String]) {
+    if let Ok(base) = base()
+        && !nodes.is_empty()
+        && read(&base, server_name) != nodes
+    {
+        let _ = write(&base, server_name, nodes);
+    }
+}
+
+fn read(base: &Path, server_name: &str) -> Vec<String> {
+    let text = file(base, server_name).and_then(|file| std::fs::read(file).ok());
+    text.and_then(|text| serde_json::from_slice(&text).ok()).unwrap_or_default()
+}
+
+/// In one step: another command may read it meanwhile, or write it too.
+fn write(base: &Path, server_name: &str, nodes: &[String]) -> Result<()> {
+    let Some(file) = file(base, server_name) else { return Ok(()) };
+    let directory = base.join("nodes");
+    std::fs::DirBuilder::new().recursive(true).mode(0o700).create(&directory)?;
+    // For its owner alone.
+    let mut part = tempfile::NamedTempFile::new_in(&directory)?;
+    part.write_all(&serde_json::to_vec(nodes)?)?;
+    part.persist(file)?;
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use std::os::unix::fs::PermissionsExt as _;
+
+    use super::*;
+
+    #[test]
+    fn each_cluster_has_its_own_nodes() {
+        let base = tempfile::tempdir().unwrap();
+        let [one, two] = [["10.0.0.1:7400".to_owned()], ["10.0.0.2:7400".to_owned()]];
+        write(base.path(), "a.novacron", &one).unwrap();
+        write(base.path(), "b.novacron", &two).unwrap();
+        write(base.path(), "b.novacron", &two).unwrap();
+        assert_eq!(read(base.path(), "a.novacron"), one);
+        assert_eq!(read(base.path(), "b.novacron"), two);
+        assert!(read(base.path(), "c.novacron").is_empty());
+        let kept = file(base.path(), "a.novacron").unwrap();
+        assert_eq!(kept.metadata().unwrap().permissions().mode() & 0o777, 0o600);
+        assert_eq!(std::fs::read_dir(kept.parent().unwrap()).unwrap().count(), 2);
+        // What is damaged is as good as nothing.
+        std::fs::write(&kept, "[\"10.0.").unwrap();
+        assert!(read(base.path(), "a.novacron").is_empty());
+        for name in ["", "..", "../a", "a/b", ".hidden"] {
+            assert!(file(base.path(), name).is_none(), "{name:?}");
+        }
+    }
+}

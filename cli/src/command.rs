@@ -1,0 +1,190 @@
+//! The operator commands: one file for each, with its verbs, options and columns.
+
+mod alert;
+mod apply;
+mod cluster;
+mod context;
+mod credential;
+mod event;
+mod host;
+mod image;
+mod issuer;
+mod lock;
+mod login;
+mod member;
+mod migration_policy;
+mod operation;
+mod pool;
+mod price;
+mod project;
+mod provider;
+mod secret;
+mod setting;
+mod snapshot;
+mod token;
+mod top;
+pub(crate) mod vm;
+mod volume;
+
+use anyhow::Result;
+use clap::Subcommand;
+
+use crate::{Session, output::Output, source::catalogue};
+
+/// The operator commands.
+#[derive(Clone, Debug, Subcommand)]
+pub enum Command {
+    /// Create, run, change and delete VMs.
+    #[command(subcommand)]
+    Vm(vm::Verb),
+    /// Manage volumes, disks that outlive VMs.
+    #[command(subcommand)]
+    Volume(volume::Verb),
+    /// Show storage pools, which several hosts share, and how full they are.
+    #[command(subcommand)]
+    Pool(pool::Verb),
+    /// Take and manage snapshots of VMs.
+    #[command(subcommand)]
+    Snapshot(snapshot::Verb),
+    /// Manage the images that VMs boot from.
+    #[command(subcommand)]
+    Image(image::ImageVerb),
+    /// Manage projects, which keep the VMs, images and credentials of several teams apart.
+    #[command(subcommand)]
+    Project(project::Verb),
+    /// Create and update VMs from a manifest.
+    ///
+    /// Fields that the manifest does not set keep their values.
+    Apply(apply::Apply),
+    /// Show what `apply` would change, and on which hosts the VMs would run.
+    Plan(apply::Apply),
+    /// Show, drain and maintain hosts, the machines that run VMs.
+    #[command(subcommand)]
+    Host(host::HostVerb),
+    /// Manage accounts at clouds, in which machines are rented when the cluster's own hosts are full.
+    #[command(subcommand)]
+    Provider(provider::Verb),
+    /// Correct the prices of providers, for discounts and contracts.
+    #[command(subcommand)]
+    Price(price::Verb),
+    /// Set limits for live migrations, by project or label.
+    #[command(subcommand)]
+    MigrationPolicy(migration_policy::Verb),
+    /// Show, back up and change the cluster and its nodes.
+    #[command(subcommand)]
+    Cluster(cluster::Verb),
+    /// The same as `cluster status`.
+    #[command(hide = true)]
+    Status,
+    /// Show and change settings of the running cluster.
+    #[command(subcommand)]
+    Setting(setting::SettingVerb),
+    /// Manage the tokens with which new nodes join.
+    #[command(subcommand)]
+    Token(token::TokenVerb),
+    /// Sign in with an identity provider.
+    ///
+    /// It prints an address and a code, which you confirm in any browser. You are signed in for 8 hours.
+    Login(login::Login),
+    /// Sign out again.
+    Logout,
+    /// Manage the identity providers with which people sign in.
+    #[command(subcommand)]
+    Issuer(issuer::Verb),
+    /// Manage who has which role after signing in.
+    #[command(subcommand)]
+    Member(member::Verb),
+    /// Manage credentials for the API.
+    #[command(subcommand)]
+    Credential(credential::CredentialVerb),
+    /// Manage the key that encrypts secrets, such as the credentials of clouds.
+    #[command(subcommand)]
+    Secret(secret::Verb),
+    /// Acquire and release locks, for work that only one process may do at a time.
+    #[command(subcommand)]
+    Lock(lock::Verb),
+    /// Watch VMs, hosts, operations and nodes on the full screen.
+    Top(top::Top),
+    /// Show what happened in the cluster, when, and who requested it.
+    #[command(subcommand)]
+    Event(event::Verb),
+    /// Show, wait for and cancel operations, the long-running tasks of the cluster.
+    #[command(subcommand)]
+    Operation(operation::Verb),
+    /// List and acknowledge alerts.
+    Alert(alert::Alerts),
+    /// Manage alert rules, the conditions that raise alerts.
+    #[command(subcommand)]
+    AlertRule(alert::RuleVerb),
+    /// Mute the notifications of certain alerts for a while.
+    #[command(subcommand)]
+    Silence(alert::SilenceVerb),
+    /// Choose the cluster that commands go to.
+    #[command(subcommand)]
+    Context(context::Verb),
+}
+
+impl Command {
+    /// Runs the command if it needs no cluster. `None` if it needs one.
+    pub(crate) fn run_offline(&self, output: &Output) -> Option<Result<()>> {
+        if let Command::Context(verb) = self {
+            return Some(context::run(verb.clone(), output));
+        }
+        if let Command::Image(image::ImageVerb::Catalogue(mirrors)) = self {
+            return Some(catalogue::show(output, mirrors));
+        }
+        let Command::Vm(vm::Verb::Import(import)) = self else { return None };
+        import.dry_run.then(|| vm::import::show(import, output))
+    }
+
+    /// Whether it changes several objects, so that its answer is a list.
+    pub(crate) fn changes_many(&self) -> bool {
+        matches!(self, Command::Apply(_))
+            || matches!(self, Command::Vm(verb) if verb.changes_many())
+    }
+
+    /// Whether Ctrl-C is not for this program alone, but for what runs in the terminal.
+    pub(crate) fn owns_terminal(&self) -> bool {
+        matches!(
+            self,
+            Command::Top(_)
+                | Command::Vm(vm::Verb::Console { .. } | vm::Verb::Ssh(_))
+                | Command::Lock(lock::Verb::Run { .. })
+        )
+    }
+}
+
+pub(crate) async fn dispatch(session: &Session, command: Command) -> Result<()> {
+    match command {
+        Command::Vm(verb) => vm::run(session, verb).await,
+        Command::Volume(verb) => volume::run(session, verb).await,
+        Command::Pool(verb) => pool::run(session, verb).await,
+        Command::Snapshot(verb) => snapshot::run(session, verb).await,
+        Command::Host(verb) => host::run(session, verb).await,
+        Command::Provider(verb) => provider::run(session, verb).await,
+        Command::Price(verb) => price::run(session, verb).await,
+        Command::Image(verb) => image::run(session, verb).await,
+        Command::Lock(verb) => lock::run(session, verb).await,
+        Command::Operation(verb) => operation::run(session, verb).await,
+        Command::Event(verb) => event::run(session, verb).await,
+        Command::Project(verb) => project::run(session, verb).await,
+        Command::MigrationPolicy(verb) => migration_policy::run(session, verb).await,
+        Command::Alert(alerts) => alert::run(session, alerts).await,
+        Command::AlertRule(verb) => alert::run_rule(session, verb).await,
+        Command::Silence(verb) => alert::run_silence(session, verb).await,
+        Command::Setting(verb) => setting::run(session, verb).await,
+        Command::Login(options) => login::login(session, options).await,
+        Command::Logout => login::logout(session).await,
+        Command::Issuer(verb) => issuer::run(session, verb).await,
+        Command::Member(verb) => member::run(session, verb).await,
+        Command::Credential(verb) => credential::run(session, verb).await,
+        Command::Secret(verb) => secret::run(session, verb).await,
+        Command::Token(verb) => token::run(session, verb).await,
+        Command::Cluster(verb) => cluster::run(session, verb).await,
+        Command::Status => cluster::run(session, cluster::Verb::Status).await,
+        Command::Apply(apply) => apply::run(session, apply).await,
+        Command::Plan(apply) => apply::plan(session, apply).await,
+        Command::Top(top) => top::run(session, top).await,
+        Command::Context(verb) => context::run(verb, &session.output),
+    }
+}

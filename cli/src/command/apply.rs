@@ -1,0 +1,299 @@
+//! `apply -f`: makes VMs as a file describes them.
+
+use std::path::PathBuf;
+
+use anyhow::{Context, Result, bail};
+use clap::Args;
+use client::{
+    Changes,
+    v1::{
+        self, make_changes_request::Change, make_changes_response::Answer, vms_client::VmsClient,
+    },
+};
+use futures_util::{StreamExt, TryStreamExt, stream};
+use prost::Message;
+
+use super::vm;
+use crate::{
+    Session, call,
+    exit::Exit,
+    manifest::{self, Wanted},
+    output::{Column, at, column, list, plain, wide},
+    progress::goes_on,
+    report::{failure, reason_in_brackets},
+};
+
+/// Make VMs as a file describes them.
+#[derive(Clone, Debug, Args)]
+#[command(
+    after_help = "A manifest is a YAML or JSON file with one or more documents:\n  kind: vm\n  name: web\n  spec:\n    image: tiny\n    vcpus: 2\n    memory: 1G\n    labels: {tier: gold}\nFields that it does not set keep their values; null or an empty value removes the old one.\nA VM without `project:` is in the project of --project.\n`novacron vm get web -o manifest` prints the manifest of a VM; docs/manifests.md lists all fields."
+)]
+pub struct Apply {
+    /// The manifest; `-` for standard input.
+    #[arg(short, long, value_name = "FILE")]
+    file: PathBuf,
+    #[command(flatten)]
+    project: vm::Project,
+}
+
+/// Looked at and changed at a time.
+const AT_A_TIME: usize = 64;
+
+/// A VM as it is to be, beside what it is.
+struct Aim {
+    project: String,
+    name: String,
+    /// The VM, as it was when the spec was made from it; none if there is none.
+    old: Option<v1::Vm>,
+    spec: v1::VmSpec,
+}
+
+impl Aim {
+    async fn of(session: &Session, wanted: Wanted) -> Result<Aim> {
+        let old = match vm::get(session, &wanted.project, &wanted.name).await {
+            Ok(vm) => Some(vm),
+            Err(error) if crate::exit_code(&error) == 4 => None,
+            Err(error) => return Err(error.context(format!("VM {}", wanted.name))),
+        };
+        if old.is_none() && !wanted.has_image() {
+            let text = format!("VM {} is new and has no image; add one under `spec`", wanted.name);
+            return Err(Exit::Usage(text).into());
+        }
+        let spec = wanted.spec(old.as_ref().and_then(|vm| vm.spec.as_ref()))?;
+        Ok(Aim { project: wanted.project, name: wanted.name, old, spec })
+    }
+
+    fn wanted(&self) -> v1::WantedVm {
+        let (project, name) = (self.project.clone(), self.name.clone());
+        v1::WantedVm { project, name, spec: Some(self.spec.clone()) }
+    }
+}
+
+/// What the file means for the VMs that there are, and what would come of each.
+async fn planned(session: &Session, apply: &Apply) -> Result<Vec<(Aim, v1::PlannedVm)>> {
+    let wanted = stream::iter(manifest::read(&apply.file, &apply.project.of(session))?);
+    let aims = wanted.map(|wanted| Aim::of(session, wanted)).buffered(AT_A_TIME);
+    let aims: Vec<Aim> = aims.try_collect().await?;
+    let new = aims.iter().filter(|aim| aim.old.is_none());
+    let new: Vec<_> = new.map(|aim| (aim.project.as_str(), aim.name.as_str(), &aim.spec)).collect();
+    vm::identity::warn_of_duplicates(session, &new).await?;
+    let mut planned = Vec::new();
+    for vms in calls(aims.iter().map(Aim::wanted))? {
+        let request = v1::PlanVmsRequest { vms, freshness: None };
+        planned.extend(call!(session, VmsClient<_>, plan_vms, request).await?.vms);
+    }
+    Ok(aims.into_iter().zip(planned).collect())
+}
+
+/// VMs in as many calls as they need.
+fn calls(vms: impl Iterator<Item = v1::WantedVm>) -> Result<Vec<Vec<v1::WantedVm>>> {
+    /// As many as one call takes.
+    const TOGETHER: usize = 1_000;
+    /// Bytes of a call. A node takes 1 MiB, and what is around them is small.
+    const BYTES_MAX: usize = 1_000_000;
+    let (mut calls, mut bytes): (Vec<Vec<_>>, _) = (Vec::new(), 0);
+    for vm in vms {
+        // With its tag and its length.
+        let more = vm.encoded_len() + 8;
+        if more > BYTES_MAX {
+            bail!(
+                "the manifest of VM {} has {more} bytes; at most {BYTES_MAX} are allowed",
+                vm.name
+            );
+        }
+        let last = calls.last().map_or(TOGETHER, Vec::len);
+        if last == TOGETHER || bytes + more > BYTES_MAX {
+            calls.push(Vec::new());
+            bytes = 0;
+        }
+        bytes += more;
+        if let Some(call) = calls.last_mut() {
+            call.push(vm);
+        }
+    }
+    Ok(calls)
+}
+
+/// Asks for all of it, many at a time, and waits for all; for nothing when some of it would be refused. What fails
+/// later fails by itself; the first failure is the command's.
+pub(crate) async fn run(session: &Session, apply: Apply) -> Result<()> {
+    let planned = planned(session, &apply).await?;
+    let refused = planned.iter().filter(|(_, row)| row.action == "refused");
+    let refused: Vec<String> =
+        refused.map(|(aim, row)| format!("VM {}: {}", aim.name, plain(&row.message))).collect();
+    // A single VM is refused in the cluster's own words.
+    if !refused.is_empty() && planned.len() > 1 {
+        let (count, all) = (refused.len(), planned.len());
+        let refused = refused.join("\n       ");
+        let text = format!(
+            "nothing was changed, since {count} of {all} VMs would be refused:\n       {refused}"
+        );
+        return Err(Exit::Usage(text).into());
+    }
+    let (all, mut differ) = (planned.len(), Vec::new());
+    for (aim, row) in planned {
+        match row.action.as_str() {
+            "unchanged" => eprintln!("VM {}: unchanged", aim.name),
+            action => {
+                if action == "update" {
+                    eprintln!("VM {}: {}", aim.name, in_words(&row));
+                }
+                differ.push(aim);
+            }
+        }
+    }
+    let changes = session.client.changes();
+    let asked = stream::iter(differ).map(|aim| one(session, &changes, aim));
+    let asked: Vec<Asked> = asked.buffered(AT_A_TIME).collect().await;
+    let mut failed = Vec::new();
+    for Asked { name, done, outcome } in asked {
+        let settled = match outcome {
+            Ok(outcome) => session.settle_vm(&name, done, &outcome).await,
+            Err(error) => Err(error),
+        };
+        if let Err(error) = settled {
+            // A file with one VM fails as that does.
+            if all > 1 && session.output.is_structured() {
+                eprintln!("{}", failure(&error));
+            } else if all > 1 {
+                eprintln!("{error:#}{}", reason_in_brackets(&error));
+            }
+            failed.push(error);
+        }
+    }
+    let count = failed.len();
+    match failed.into_iter().next() {
+        None => Ok(()),
+        Some(only) if all == 1 => Err(only),
+        Some(first) => Err(first.context(format!("{count} of {all} VMs failed"))),
+    }
+}
+
+/// What was asked for, and the answer.
+struct Asked {
+    name: String,
+    done: &'static str,
+    outcome: Result<v1::Outcome>,
+}
+
+/// Asks for one of them.
+async fn one(session: &Session, changes: &Changes, aim: Aim) -> Asked {
+    let (name, done) = (aim.name.clone(), if aim.old.is_none() { "created" } else { "updated" });
+    let outcome = ask(session, changes, aim).await;
+    if let Ok(outcome) = &outcome {
+        let (what, operation) = (format!("VM {name} {done}"), &outcome.operation);
+        session.pending.add(operation, goes_on(&what, "accepted", operation));
+    }
+    let outcome = outcome.with_context(|| format!("VM {name}"));
+    Asked { name, done, outcome }
+}
+
+async fn ask(session: &Session, changes: &Changes, aim: Aim) -> Result<v1::Outcome> {
+    let Aim { project, name, old, spec } = aim;
+    let (mutation, spec) = (session.client.mutation().await?, Some(spec));
+    let change = match old {
+        None => {
+            let asked =
+                v1::CreateVmRequest { mutation, project, name, spec, stopped: false, from: None };
+            Change::CreateVm(asked)
+        }
+        // With its etag: the spec was made from what it was then.
+        Some(vm) => {
+            let asked = v1::UpdateVmRequest { mutation, project, vm: vm.id, spec, etag: vm.etag };
+            Change::UpdateVm(asked)
+        }
+    };
+    match changes.make(change).await? {
+        Answer::Outcome(outcome) => Ok(outcome),
+        answer @ (Answer::Lock(_) | Answer::Refusal(_)) => {
+            bail!("the node sent an unexpected answer: {answer:?}")
+        }
+    }
+}
+
+/// Each field with its old and its new value, and when they take.
+fn in_words(row: &v1::PlannedVm) -> String {
+    /// User data and kernel command lines may hold secrets, and CI systems keep the printed plan in their logs.
+    const UNTOLD: [&str; 3] = ["user_data", "network_config", "cmdline"];
+    let changes = row.changes.iter().map(|change| {
+        if UNTOLD.contains(&change.field.as_str()) {
+            return format!("{} changes", change.field);
+        }
+        let value = |text: &str| if text.is_empty() { "-".to_owned() } else { plain(text) };
+        format!("{} {} → {}", change.field, value(&change.old), value(&change.new))
+    });
+    let mut words = changes.collect::<Vec<_>>().join(", ");
+    if words.is_empty() {
+        // A node of an earlier version tells no values.
+        words = row.fields.join(", ");
+    }
+    if row.takes == "next_start" {
+        words.push_str("; takes effect when the VM is rebooted");
+    }
+    words
+}
+
+const PLAN_COLUMNS: &[Column] = &[
+    column("VM", |row| at(row, "name")),
+    wide("PROJECT", |row| at(row, "project")),
+    column("ACTION", |row| at(row, "action")),
+    column("FIELDS", |row| list(row, "fields")),
+    column("TAKES", |row| at(row, "takes")),
+    column("HOST", |row| at(row, "host")),
+    column("MESSAGE", |row| at(row, "message")),
+    column("CHANGES", |row| {
+        serde_json::from_value::<v1::PlannedVm>(row.clone())
+            .map(|row| in_words(&row))
+            .unwrap_or_default()
+    }),
+];
+
+/// Shows what `apply` would do. What would be refused is an error.
+pub(crate) async fn plan(session: &Session, apply: Apply) -> Result<()> {
+    let rows = planned(session, &apply).await?.into_iter().map(|(_, row)| row);
+    let rows: Vec<_> = rows.collect();
+    session.output.rows(&rows, PLAN_COLUMNS)?;
+    let refused = rows.iter().filter(|row| row.action == "refused").count();
+    if refused > 0 {
+        bail!("{refused} of {} VMs would be refused", rows.len());
+    }
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_file_of_any_length_goes_in_calls_that_are_taken() {
+        type Calls = Result<Vec<usize>, &'static str>;
+        // How many VMs, with so many bytes of user data, and how many go in each call.
+        let table: [(usize, usize, Calls); 5] = [
+            (0, 0, Ok(vec![])),
+            (90, 12_000, Ok(vec![83, 7])),
+            (2_001, 10, Ok(vec![1_000, 1_000, 1])),
+            (3, 900_000, Ok(vec![1, 1, 1])),
+            (1, 1_000_001, Err("at most")),
+        ];
+        for (count, bytes, expected) in table {
+            let vm = v1::WantedVm {
+                project: "default".to_owned(),
+                name: "web".to_owned(),
+                spec: Some(v1::VmSpec { user_data: "x".repeat(bytes), ..Default::default() }),
+            };
+            match (calls(std::iter::repeat_n(vm, count)), expected) {
+                (Ok(calls), Ok(expected)) => {
+                    assert_eq!(calls.iter().map(Vec::len).collect::<Vec<_>>(), expected);
+                    for vms in calls {
+                        let call = v1::PlanVmsRequest { vms, freshness: None };
+                        assert!(call.encoded_len() < 1 << 20);
+                    }
+                }
+                (found, expected) => {
+                    let found = found.map(|calls| calls.len()).unwrap_err().to_string();
+                    assert!(found.contains(expected.unwrap_err()), "{found}");
+                }
+            }
+        }
+    }
+}

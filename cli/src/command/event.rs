@@ -1,0 +1,211 @@
+//! Events: what happened, when, and who asked for it.
+
+mod description;
+
+use anyhow::Result;
+use clap::{Args, Subcommand};
+use client::v1::{self, events_client::EventsClient};
+use serde_json::Value;
+
+use super::cluster;
+use crate::{
+    Session, call,
+    output::{Column, Output, at, column, wide},
+    when::{self, Since},
+};
+
+/// What may be done with events.
+#[derive(Clone, Debug, Subcommand)]
+pub enum Verb {
+    /// Show the newest events.
+    #[command(
+        visible_alias = "ls",
+        after_help = "Examples:\n  novacron event list -l vm=web --since 24h\n  novacron event list --kind host --since \"2026-12-19 14:00\"\n  novacron event list --by alice -f"
+    )]
+    List(List),
+}
+
+/// Which events.
+#[derive(Args, Clone, Debug)]
+pub struct List {
+    /// Only events since a time, such as 24h, 2026-12-19 or "2026-12-19 14:00" (local time), or after a revision.
+    #[arg(long, value_name = "TIME", value_parser = when::since)]
+    since: Option<Since>,
+    /// How many events to show, the newest ones; at most 1000.
+    #[arg(long, default_value_t = 100, value_name = "COUNT")]
+    limit: u32,
+    /// Keep running, and show new events as they happen.
+    #[arg(short, long)]
+    follow: bool,
+    #[command(flatten)]
+    about: About,
+}
+
+/// What events are about, and who asked for it.
+#[derive(Args, Clone, Debug, Default)]
+struct About {
+    /// Only events about one object, such as `vm=web` or `host=h1`.
+    #[arg(short = 'l', long, value_name = "KIND=NAME", value_parser = object)]
+    selector: Option<(String, String)>,
+    /// Only events about these kinds of objects: vm, host, image, operation, credential …; repeat for more.
+    #[arg(long, value_name = "KIND", value_delimiter = ',', value_parser = kind)]
+    kind: Vec<String>,
+    /// Only events that this credential or node caused: the name of a credential, or `node NAME`.
+    #[arg(long, value_name = "NAME")]
+    by: Option<String>,
+}
+
+/// A kind as the API has it.
+fn kind(text: &str) -> Result<String, String> {
+    Ok(text.trim().to_ascii_lowercase().replace(['-', '_'], " "))
+}
+
+fn object(text: &str) -> Result<(String, String), String> {
+    match text.split_once('=') {
+        Some((of, name)) if !of.is_empty() && !name.is_empty() => {
+            Ok((kind(of)?, name.trim().to_owned()))
+        }
+        _ => Err("use KIND=NAME, as in vm=web".to_owned()),
+    }
+}
+
+impl About {
+    fn kinds(&self) -> Vec<String> {
+        match &self.selector {
+            Some((kind, _)) if self.kind.is_empty() => vec![kind.clone()],
+            _ => self.kind.clone(),
+        }
+    }
+
+    /// Whether a change is asked for. Events that come one by one were sifted by the cluster for their author alone.
+    fn admits(&self, change: &v1::Change) -> bool {
+        let kinds = self.kinds();
+        let name = self.selector.as_ref().map(|(_, name)| name);
+        let is_kind =
+            |kind: &String| change.kind == *kind || description::subject(change).0 == *kind;
+        (kinds.is_empty() || kinds.iter().any(is_kind))
+            && name.is_none_or(|name| description::subject(change).1 == *name)
+    }
+}
+
+const COLUMNS: &[Column] = &[
+    column("TIME", |row| when::local(&at(row, "at"))),
+    column("KIND", |row| at(row, "kind")),
+    column("NAME", |row| at(row, "name")),
+    column("EVENT", |row| at(row, "event")),
+    column("BY", |row| at(row, "by")),
+    column("DETAILS", |row| at(row, "details")),
+    wide("PROJECT", |row| at(row, "project")),
+    wide("REVISION", |row| at(row, "revision")),
+];
+
+pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
+    let Verb::List(List { since, limit, follow, about }) = verb;
+    let mut request = v1::ListEventsRequest {
+        limit,
+        kinds: about.kinds(),
+        name: about.selector.as_ref().map(|(_, name)| name.clone()).unwrap_or_default(),
+        by: about.by.clone().unwrap_or_default(),
+        ..Default::default()
+    };
+    match since {
+        Some(Since::Time(time)) => request.since = time.to_string(),
+        Some(Since::Revision(revision)) => {
+            request.since_revision = in_this_epoch(session, revision).await?;
+        }
+        None => {}
+    }
+    let answer = call!(session, EventsClient<_>, list_events, request).await?;
+    if !follow {
+        return show(&session.output, &answer.events, limit, |_| ());
+    }
+    // The columns' names come with the first event.
+    let mut output = session.output.one_by_one(true);
+    if !answer.events.is_empty() {
+        show(&output, &answer.events, limit, description::align)?;
+        output = session.output.one_by_one(false);
+    }
+    let by = about.by.clone().unwrap_or_default();
+    let request = v1::WatchRequest { since_revision: answer.revision, by, ..Default::default() };
+    let mut watch = session.client.watch(request);
+    loop {
+        let mut event = watch.next().await?;
+        event.changes.retain(|change| about.admits(change));
+        // Of what only programs care for there is no row.
+        let is_told = output.is_structured() || !description::rows(&event).is_empty();
+        if !event.changes.is_empty() && is_told {
+            show(&output, &[event], u32::MAX, description::align)?;
+            output = session.output.one_by_one(false);
+        }
+    }
+}
+
+/// The newest rows of some events. Programs are given the events as the API has them.
+fn show(
+    output: &Output,
+    events: &[v1::Event],
+    limit: u32,
+    align: impl Fn(&mut Value),
+) -> Result<()> {
+    if output.is_structured() {
+        return output.rows(events, COLUMNS);
+    }
+    let mut rows: Vec<Value> = events.iter().flat_map(description::rows).collect();
+    rows.drain(..rows.len().saturating_sub(usize::try_from(limit)?));
+    rows.iter_mut().for_each(align);
+    output.rows(&rows, COLUMNS)
+}
+
+/// A revision as lists show it is one of the cluster's present epoch, which stands before it.
+async fn in_this_epoch(session: &Session, revision: u64) -> Result<u64> {
+    if revision == 0 || revision > description::REVISION_MAX {
+        return Ok(revision);
+    }
+    Ok((cluster::known(session).await?.revision & !description::REVISION_MAX) | revision)
+}
+
+#[cfg(test)]
+mod tests {
+    use clap::Parser;
+
+    use super::*;
+
+    #[derive(Parser)]
+    struct Flags {
+        #[command(flatten)]
+        about: About,
+    }
+
+    #[test]
+    fn events_are_selected() {
+        let change = |kind: &str, name: &str| v1::Change {
+            kind: kind.to_owned(),
+            name: name.to_owned(),
+            ..Default::default()
+        };
+        let start = v1::Operation { vm: "web".to_owned(), ..Default::default() };
+        let all = [
+            change("vm", "web"),
+            change("vm", "db"),
+            v1::Change { operation: Some(start.into()), ..change("operation", "web") },
+            change("host", "web"),
+            change("alert rule", "disk"),
+        ];
+        let check = |flags: &[&str], expected: &[usize]| {
+            let about = Flags::parse_from([&["events"], flags].concat()).about;
+            let found = all.iter().enumerate().filter(|(_, change)| about.admits(change));
+            let found: Vec<usize> = found.map(|(at, _)| at).collect();
+            assert_eq!(found, expected, "{flags:?}");
+        };
+        check(&[], &[0, 1, 2, 3, 4]);
+        check(&["-l", "vm=web"], &[0, 2]);
+        check(&["-l", "host=web"], &[3]);
+        check(&["--kind", "vm"], &[0, 1, 2]);
+        check(&["--kind", "operation"], &[2]);
+        check(&["--kind", "host,alert-rule"], &[3, 4]);
+        check(&["-l", "vm=web", "--kind", "operation"], &[2]);
+        for wrong in ["web", "=web", "vm="] {
+            assert!(Flags::try_parse_from(["events", "-l", wrong]).is_err(), "{wrong}");
+        }
+    }
+}

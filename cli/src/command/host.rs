@@ -1,0 +1,398 @@
+//! Hosts.
+
+mod foreign;
+
+use std::{
+    collections::BTreeMap,
+    time::{Duration, Instant},
+};
+
+use anyhow::Result;
+use clap::Subcommand;
+use client::v1::{self, hosts_client::HostsClient, operations_client::OperationsClient};
+use indicatif::ProgressBar;
+
+use super::cluster;
+use crate::{
+    Session, all_pages, call,
+    confirm::Confirm,
+    exit::Exit,
+    metrics,
+    output::{Column, at, bytes, column, list, mib, number, plain, wide},
+    spec::read_labels,
+};
+
+/// What may be done with hosts.
+#[derive(Clone, Debug, Subcommand)]
+pub enum HostVerb {
+    /// Show one host.
+    #[command(visible_alias = "show")]
+    Get {
+        /// The name or id of the host.
+        name: String,
+    },
+    /// List hosts.
+    #[command(visible_alias = "ls")]
+    List {
+        /// A filter, such as `status=lost` or `labels.disk=ssd`.
+        #[arg(short = 'l', long, value_name = "FILTER", default_value = "")]
+        selector: String,
+    },
+    /// Show what hosts use now, the busiest first.
+    Top(metrics::Order),
+    /// Show what a host used over time, up to 30 days back.
+    Metrics {
+        /// The name or id of the host.
+        name: String,
+        #[command(flatten)]
+        window: metrics::Window,
+    },
+    /// List the VMs on a host, or the machines in a provider's zone, that NovaCron does not manage. It changes them only if
+    /// you adopt them: see `novacron vm adopt`.
+    Foreign {
+        /// The name or id of the host.
+        name: String,
+    },
+    /// List orphaned disks on a host.
+    ///
+    /// Their VMs were started elsewhere without them, or are unknown to the cluster. They are kept until you delete
+    /// them.
+    Orphans {
+        /// The name or id of the host.
+        name: String,
+    },
+    /// Delete an orphaned disk for good.
+    DeleteOrphan {
+        /// The name or id of the host.
+        name: String,
+        /// The id of the disk, as `host orphans` shows it.
+        orphan: String,
+        /// Delete it even if a guest still runs with it, and kill the guest.
+        #[arg(long)]
+        end_guest: bool,
+        #[command(flatten)]
+        confirm: Confirm,
+    },
+    /// Cordon a host: no more VMs are placed on it, and those on it keep running.
+    Cordon {
+        /// The name or id of the host.
+        name: String,
+    },
+    /// Drain a host: cordon it and migrate its VMs to other hosts.
+    ///
+    /// The command waits until all VMs that can leave have left, and lists those that cannot.
+    Drain {
+        /// The name or id of the host.
+        name: String,
+        /// Only show where each VM would go, and which ones cannot leave.
+        #[arg(long)]
+        dry_run: bool,
+    },
+    /// Allow VMs on a host again.
+    ///
+    /// This also stops a drain. VMs that are not being migrated yet stay.
+    Uncordon {
+        /// The name or id of the host.
+        name: String,
+    },
+    /// Set or remove labels of a host.
+    ///
+    /// `rack=a` sets a label, `rack-` removes it. Placement rules of VMs refer to labels.
+    Label {
+        /// The name or id of the host.
+        name: String,
+        /// `KEY=VALUE` or `KEY-`.
+        #[arg(required = true)]
+        labels: Vec<String>,
+    },
+    /// Check whether the drivers of hosts respond, and how fast.
+    Probe {
+        /// Names or ids of hosts. Default: all reachable hosts.
+        names: Vec<String>,
+        /// The class of operations whose workers do it: `monitoring-alerts` or `cost-analysis`.
+        #[arg(long, default_value = "monitoring-alerts")]
+        class: String,
+    },
+    /// Allow VMs on a host again, and bring back those that a drain moved away.
+    Restore {
+        /// The name or id of the host.
+        name: String,
+    },
+    /// Confirm that a lost host is powered off, so that its VMs can fail over.
+    ///
+    /// Make sure that it really is off: otherwise VMs could run twice. Its VMs then start on other hosts if their
+    /// failover policy allows it, and those that are being deleted are removed. Reboot the host before it comes back.
+    ConfirmDead {
+        /// The name or id of the host.
+        name: String,
+    },
+    /// Remove a lost host that has no VMs.
+    #[command(visible_alias = "rm")]
+    Remove {
+        /// The name or id of the host.
+        name: String,
+    },
+}
+
+pub(crate) const COLUMNS: &[Column] = &[
+    column("NAME", |row| at(row, "name")),
+    column("STATUS", status),
+    column("SCHEDULE", |row| at(row, "schedule")),
+    column("NODE", |row| at(row, "node")),
+    column("DRIVER", |row| at(row, "driver")),
+    column("VMS", |row| number(row, "vms")),
+    column("CPU", |row| share(row, "usedCpuMillicores", "cpuMillicores")),
+    column("MEMORY", |row| share(row, "usedMemoryMib", "memoryMib")),
+    wide("DISK", |row| share(row, "usedDiskMib", "diskMib")),
+    wide("DISK FREE", |row| mib(row, "freeDiskMib")),
+    column("FENCING", fencing),
+    wide("POOLS", |row| list(row, "pools")),
+    wide("FOREIGN", |row| number(row, "foreign")),
+    wide("ID", |row| at(row, "id")),
+    wide("MODEL", |row| at(row, "cpu")),
+    wide("CAPABILITIES", |row| list(row, "capabilities")),
+];
+
+const PROBE_COLUMNS: &[Column] = &[
+    column("HOST", |row| at(row, "host")),
+    column("STATUS", |row| at(row, "status")),
+    column("ANSWER", |row| at(row, "message")),
+    wide("OPERATION", |row| at(row, "id")),
+];
+
+const ORPHAN_COLUMNS: &[Column] = &[
+    column("ORPHAN", |row| at(row, "orphan")),
+    column("PROJECT", |row| at(row, "project")),
+    column("VM", |row| at(row, "name")),
+    column("SIZE", |row| bytes(row, "sizeBytes")),
+    column("SINCE", |row| at(row, "since")),
+    column("RUNNING", |row| if row["running"] == true { "yes" } else { "no" }.to_owned()),
+    column("REASON", |row| at(row, "reason")),
+];
+
+const DRAIN_COLUMNS: &[Column] = &[
+    column("PROJECT", |row| at(row, "project")),
+    column("VM", |row| at(row, "vm")),
+    column("FATE", |row| at(row, "fate")),
+    column("HOST", |row| at(row, "host")),
+    column("REASON", |row| at(row, "reason")),
+];
+
+/// Whether it is heard of; and for how long it is left alone while its node is away.
+fn status(row: &serde_json::Value) -> String {
+    match at(row, "awayMs").parse::<u64>() {
+        Ok(away_ms) if away_ms > 0 => format!("away, {} s left", away_ms.div_ceil(1_000)),
+        Ok(_) | Err(_) => at(row, "status"),
+    }
+}
+
+/// What would end its guests, and of a lost host how it is known that they have ended.
+fn fencing(row: &serde_json::Value) -> String {
+    match at(row, "ended") {
+        ended if ended.is_empty() || ended == "-" => at(row, "fencing"),
+        ended => format!("ended: {ended}"),
+    }
+}
+
+/// Used of all, in percent. A zone of a provider has no size.
+fn share(row: &serde_json::Value, used: &str, whole: &str) -> String {
+    let amount = |path: &str| number(row, path).parse::<u64>().unwrap_or(0);
+    let percent = (amount(used) * 100).checked_div(amount(whole));
+    percent.map_or_else(|| "-".to_owned(), |percent| format!("{percent} %"))
+}
+
+pub(crate) async fn run(session: &Session, verb: HostVerb) -> Result<()> {
+    match verb {
+        HostVerb::Get { name } => {
+            let request = v1::GetHostRequest { host: name, freshness: None };
+            let host = call!(session, HostsClient<_>, get_host, request).await?;
+            session.output.row(&host, COLUMNS)
+        }
+        HostVerb::List { selector } => {
+            let page = v1::Page { filter: selector, page_size: 1000, ..Default::default() };
+            let request = v1::ListHostsRequest { page: Some(page), freshness: None };
+            let (hosts, _) = all_pages!(session, HostsClient<_>, list_hosts, request, hosts);
+            session.output.rows(&hosts, COLUMNS)?;
+            // The list is whole without this.
+            if let Ok(cluster) = cluster::known(session).await {
+                cluster::not_taken_up(&cluster).iter().for_each(|host| eprintln!("{host}"));
+            }
+            Ok(())
+        }
+        HostVerb::Top(top) => metrics::top_hosts(session, &top).await,
+        HostVerb::Metrics { name, window } => metrics::of_host(session, name, &window).await,
+        HostVerb::Foreign { name } => foreign::list(session, name).await,
+        HostVerb::Orphans { name } => {
+            let request = v1::ListOrphansRequest { host: name };
+            let found = call!(session, HostsClient<_>, list_orphans, request).await?;
+            session.output.rows(&found.orphans, ORPHAN_COLUMNS)
+        }
+        HostVerb::DeleteOrphan { name, orphan, end_guest, confirm } => {
+            confirm.ask(&format!("Delete orphaned disk {orphan} on host {name}?")).await?;
+            let request = v1::DeleteOrphanRequest { host: name, orphan: orphan.clone(), end_guest };
+            call!(session, HostsClient<_>, delete_orphan, request).await?;
+            session.settle(&format!("orphaned disk {orphan} deleted"), None).await
+        }
+        HostVerb::Cordon { name } => {
+            let mutation = session.client.mutation().await?;
+            let request = v1::ScheduleHostRequest { mutation, host: name.clone() };
+            let outcome = call!(session, HostsClient<_>, cordon_host, request).await?;
+            session.settle(&format!("host {name} cordoned"), Some(outcome)).await
+        }
+        HostVerb::Uncordon { name } => {
+            let mutation = session.client.mutation().await?;
+            let request = v1::ScheduleHostRequest { mutation, host: name.clone() };
+            let outcome = call!(session, HostsClient<_>, uncordon_host, request).await?;
+            session.settle(&format!("host {name} uncordoned"), Some(outcome)).await
+        }
+        HostVerb::Restore { name } => {
+            let mutation = session.client.mutation().await?;
+            let request = v1::ScheduleHostRequest { mutation, host: name.clone() };
+            let outcome = call!(session, HostsClient<_>, restore_host, request).await?;
+            session.settle(&format!("host {name} restored"), Some(outcome)).await
+        }
+        HostVerb::Drain { name, dry_run: true } => {
+            session.output.rows(&fates(session, &name).await?, DRAIN_COLUMNS)
+        }
+        HostVerb::Drain { name, dry_run: false } => drain(session, &name).await,
+        HostVerb::Label { name, labels } => {
+            let what = format!("labels of host {name} changed");
+            let (remove, give): (Vec<_>, Vec<_>) =
+                labels.into_iter().partition(|label| label.ends_with('-') && !label.contains('='));
+            let mut request = v1::LabelHostRequest {
+                mutation: session.client.mutation().await?,
+                host: name,
+                ..Default::default()
+            };
+            read_labels(&give, &mut request.set)?;
+            request.remove =
+                remove.iter().map(|label| label.trim_end_matches('-').to_owned()).collect();
+            let outcome = call!(session, HostsClient<_>, label_host, request).await?;
+            session.settle(&what, Some(outcome)).await
+        }
+        HostVerb::Probe { names, class } => probe(session, names, class).await,
+        HostVerb::ConfirmDead { name } => {
+            let what = format!("host {name} confirmed dead");
+            let mutation = session.client.mutation().await?;
+            let request = v1::ConfirmHostDeadRequest { mutation, host: name };
+            let outcome = call!(session, HostsClient<_>, confirm_host_dead, request).await?;
+            session.settle(&what, Some(outcome)).await
+        }
+        HostVerb::Remove { name } => {
+            let what = format!("host {name} removed");
+            let request =
+                v1::RemoveHostRequest { mutation: session.client.mutation().await?, host: name };
+            let outcome = call!(session, HostsClient<_>, remove_host, request).await?;
+            session.settle(&what, Some(outcome)).await
+        }
+    }
+}
+
+/// Waits for the answers, and shows one row for each host.
+async fn probe(session: &Session, hosts: Vec<String>, class: String) -> Result<()> {
+    let mutation = session.client.mutation().await?;
+    let request = v1::ProbeHostsRequest { mutation, hosts, class };
+    let outcome = call!(session, OperationsClient<_>, probe_hosts, request).await?;
+    session.client.note(outcome.revision);
+    if session.no_wait {
+        return session.accepted(&outcome.operation, &outcome);
+    }
+    let ended = session.watch_operation("probe completed", &outcome.operation).await;
+    let filter = format!("parent={}", outcome.operation);
+    let page = v1::Page { filter, page_size: 1000, ..Default::default() };
+    let request = v1::ListOperationsRequest { page: Some(page), freshness: None };
+    let (parts, _) = all_pages!(session, OperationsClient<_>, list_operations, request, operations);
+    session.output.rows(&parts, PROBE_COLUMNS)?;
+    let (text, _) = ended?;
+    if !session.output.is_structured() {
+        eprintln!("{text}");
+    }
+    Ok(())
+}
+
+async fn fates(session: &Session, host: &str) -> Result<Vec<v1::DrainRow>> {
+    let request = v1::PreviewDrainRequest { host: host.to_owned() };
+    Ok(call!(session, HostsClient<_>, preview_drain, request).await?.vms)
+}
+
+/// Waits until nobody is left who can leave, and tells who stays.
+async fn drain(session: &Session, name: &str) -> Result<()> {
+    const LOOK: Duration = Duration::from_millis(500);
+    let request = v1::ScheduleHostRequest {
+        mutation: session.client.mutation().await?,
+        host: name.to_owned(),
+    };
+    let outcome = call!(session, HostsClient<_>, drain_host, request).await?;
+    session.client.note(outcome.revision);
+    if session.no_wait {
+        return session.accepted(&outcome.operation, &outcome);
+    }
+    let goes_on = format!(
+        "The drain continues: `novacron host drain {name}` follows it, `novacron host uncordon {name}` stops it"
+    );
+    session.pending.add(&outcome.operation, format!("host {name} is not drained yet\n{goes_on}"));
+    let begun = Instant::now();
+    let bar = ProgressBar::new_spinner();
+    bar.enable_steady_tick(Duration::from_millis(100));
+    let mut told = BTreeMap::new();
+    loop {
+        let left = fates(session, name).await?;
+        for row in left.iter().filter(|row| row.fate != "stays" && !row.reason.is_empty()) {
+            let (vm, reason) = ((row.project.clone(), row.vm.clone()), row.reason.clone());
+            if told.insert(vm, reason).as_ref() != Some(&row.reason) {
+                let (vm, reason) = (&row.vm, plain(&row.reason));
+                if !session.output.is_structured() {
+                    bar.suspend(|| eprintln!("VM {vm} is still on the host: {reason}"));
+                }
+            }
+        }
+        let request = v1::GetHostRequest { host: name.to_owned(), freshness: None };
+        let host = call!(session, HostsClient<_>, get_host, request).await?;
+        if !host.schedule.starts_with("drain") {
+            anyhow::bail!("the drain of host {name} was stopped: it is {} now", host.schedule);
+        }
+        let stay: Vec<_> = left.iter().filter(|row| row.fate == "stays").cloned().collect();
+        if stay.len() == left.len() {
+            bar.finish_and_clear();
+            if stay.is_empty() {
+                let took = begun.elapsed().as_secs_f64();
+                let mut answer = serde_json::to_value(&outcome)?;
+                answer["status"] = "done".into();
+                return session.tell(&format!("host {name} drained in {took:.1} s"), answer);
+            }
+            session.output.rows(&stay, DRAIN_COLUMNS)?;
+            let text = format!("host {name} is not empty: {} VMs cannot leave", stay.len());
+            return Err(Exit::Stuck(text).into());
+        }
+        bar.set_message(format!("host {name}: {} VMs left to migrate", left.len() - stay.len()));
+        if begun.elapsed() > session.timeout {
+            bar.finish_and_clear();
+            session.output.rows(&left, DRAIN_COLUMNS)?;
+            let text = format!(
+                "host {name} is not drained yet: {} VMs are still on it\n{goes_on}",
+                left.len() - stay.len()
+            );
+            return Err(Exit::Timeout(text).into());
+        }
+        tokio::time::sleep(LOOK).await;
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn only_what_has_a_size_is_used_by_a_share() {
+        for (row, expected) in [
+            (json!({ "used": "1500", "whole": "4000" }), "37 %"),
+            (json!({ "whole": "4000" }), "0 %"),
+            (json!({ "used": "1500" }), "-"),
+            (json!({}), "-"),
+        ] {
+            assert_eq!(share(&row, "used", "whole"), expected, "{row}");
+        }
+    }
+}

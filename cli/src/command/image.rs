@@ -1,0 +1,307 @@
+//! Images.
+
+use std::path::Path;
+
+use anyhow::{Context, Result, bail};
+use clap::{Args, Subcommand};
+use client::{
+    Upload,
+    v1::{self, images_client::ImagesClient},
+};
+use domain::{image::Part, name::Name};
+use tonic::{Code, Status};
+
+use super::project::Owner;
+use crate::{
+    Session, all_pages, call,
+    confirm::Confirm,
+    output::{self, Column, at, column, number, wide},
+    progress::Transfer,
+    source::{
+        Local, Source,
+        catalogue::{self, Mirrors, Published},
+        checksum::{Kind, Sum, last_step},
+        download, is_address,
+    },
+    text::read_text,
+};
+
+/// What may be done with images.
+#[derive(Clone, Debug, Subcommand)]
+pub enum ImageVerb {
+    /// Add an image to the cluster.
+    ///
+    /// It is a distribution's cloud image by its well-known name, a disk, or a kernel with an initrd, from local files
+    /// or URLs. A disk that is packed with gzip, xz or zstd is unpacked, and one of VMware, Hyper-V or VirtualBox is
+    /// converted, with `qemu-img` on this machine. The cluster keeps copies on several nodes and sends them to the hosts
+    /// that need them. An image without any file is for simulated hosts.
+    #[command(after_help = "Examples:\n  novacron image create --from debian:13\n  \
+        novacron image create debian --disk debian-12.qcow2\n  \
+        novacron image create web --disk web.ova\n  \
+        novacron image create debian --disk https://example.org/debian-12.raw.xz --checksum https://example.org/SHA512SUMS\n  \
+        novacron image create tiny --kernel vmlinuz --initrd initrd.cpio")]
+    Create(Box<Create>),
+    /// Show one image.
+    Get {
+        /// The name or id of the image.
+        name: String,
+        #[command(flatten)]
+        owner: Owner,
+    },
+    /// List images.
+    List,
+    /// List the well-known images for `image create --from`, each with its SSH user.
+    #[command(alias = "catalog")]
+    Catalogue(Mirrors),
+    /// Delete an image that no VM uses.
+    Delete {
+        /// The name or id of the image.
+        name: String,
+        #[command(flatten)]
+        owner: Owner,
+        #[command(flatten)]
+        confirm: Confirm,
+    },
+}
+
+/// What an image is made of.
+#[derive(Args, Clone, Debug)]
+#[command(mut_arg(
+    "project",
+    Owner::help(
+        "The only project that may use the image. Default: all projects or, with the credential of a project, that one"
+    )
+))]
+pub struct Create {
+    /// The name of the image. Default: made from the well-known name.
+    #[arg(required_unless_present = "from")]
+    name: Option<String>,
+    #[command(flatten)]
+    owner: Owner,
+    /// A well-known image, such as debian:13. It is downloaded from the distribution's server and verified with the
+    /// checksum published there. `image catalogue` lists all.
+    #[arg(long, value_name = "NAME", conflicts_with_all = ["disk", "qcow2", "raw", "kernel", "initrd"])]
+    from: Option<String>,
+    #[command(flatten)]
+    mirrors: Mirrors,
+    /// A disk: qcow2, raw, vmdk, vhdx, vhd, vdi, or the disk in an .ova file. The format is found by content.
+    #[arg(long, value_name = "FILE|URL", conflicts_with_all = ["qcow2", "raw", "kernel", "initrd"])]
+    disk: Option<String>,
+    /// A disk in qcow2 format.
+    #[arg(long, value_name = "FILE|URL", conflicts_with_all = ["raw", "kernel", "initrd"])]
+    qcow2: Option<String>,
+    /// A disk in raw format.
+    #[arg(long, value_name = "FILE|URL", conflicts_with_all = ["kernel", "initrd"])]
+    raw: Option<String>,
+    /// A Linux kernel.
+    #[arg(long, value_name = "FILE|URL")]
+    kernel: Option<String>,
+    /// The initrd for the kernel.
+    #[arg(long, value_name = "FILE|URL", requires = "kernel")]
+    initrd: Option<String>,
+    #[command(flatten)]
+    sums: Sums,
+}
+
+/// The sum that the disk or the kernel must have, as it is published: before it is unpacked.
+#[derive(Args, Clone, Debug)]
+#[group(multiple = false)]
+struct Sums {
+    /// The SHA-256 checksum of the disk or kernel, as it is published: before unpacking. Required for a URL without
+    /// TLS.
+    #[arg(long, value_name = "HEX")]
+    sha256: Option<String>,
+    /// The same, with SHA-512.
+    #[arg(long, value_name = "HEX")]
+    sha512: Option<String>,
+    /// The same, as distributions publish it: a checksum, or a file or URL with a list of them, such as SHA256SUMS.
+    #[arg(long, value_name = "SUM|FILE|URL")]
+    checksum: Option<String>,
+}
+
+/// The columns of images; the origin may be told in short.
+fn columns(origin: fn(&serde_json::Value) -> String) -> [Column; 8] {
+    [
+        column("NAME", |row| at(row, "name")),
+        column("VMS", |row| number(row, "vms")),
+        column("SIZE", size),
+        column("ORIGIN", origin),
+        wide("HELD BY", |row| output::list(row, "holders")),
+        wide("ID", |row| at(row, "id")),
+        wide("PROJECT", |row| at(row, "project")),
+        wide("DISK", |row| format!("{} MiB", number(row, "diskMib"))),
+    ]
+}
+
+/// Where it came from; of a well-known image the name alone, without its address and its sum.
+fn short_origin(row: &serde_json::Value) -> String {
+    let origin = at(row, "origin");
+    let name = origin.split_once(" http").map(|(name, _)| name);
+    name.filter(|name| !name.contains([' ', '/'])).map_or(origin.clone(), str::to_owned)
+}
+
+/// The files' length in all. JSON carries 64-bit numbers as text.
+fn size(row: &serde_json::Value) -> String {
+    let files = row["files"].as_array().into_iter().flatten();
+    let bytes: u64 = files.filter_map(|file| at(file, "sizeBytes").parse::<u64>().ok()).sum();
+    indicatif::BinaryBytes(bytes).to_string()
+}
+
+/// What came without TLS, anybody on the way may have changed.
+const UNPROVED: &str =
+    "a download without TLS could be forged: use https, or a single file with its checksum";
+
+impl Sums {
+    /// The sum that the file must have which comes from there, if one is given.
+    async fn read(&self, from: &str) -> Result<Option<Sum>> {
+        let (flag, given, kind) = match (&self.sha256, &self.sha512, &self.checksum) {
+            (Some(given), ..) => ("--sha256", given, Some(Kind::Sha256)),
+            (_, Some(given), _) => ("--sha512", given, Some(Kind::Sha512)),
+            (.., Some(given)) => ("--checksum", given, None),
+            (None, None, None) => return Ok(None),
+        };
+        let text = match kind {
+            None if given.starts_with("http://") => bail!("{flag}: {UNPROVED}"),
+            None if is_address(given) => download::text(given).await?,
+            None if Path::new(given).is_file() => {
+                read_text(Path::new(given)).with_context(|| format!("cannot read {given}"))?
+            }
+            _ => given.clone(),
+        };
+        let sum = Sum::pick(&text, last_step(from));
+        let sum = sum.map_err(|why| anyhow::anyhow!("{flag}: {given} {why}"))?;
+        if let Some(kind) = kind.filter(|kind| *kind != sum.kind) {
+            bail!("{flag}: {given} is a {}, not a {}", sum.kind.as_str(), kind.as_str());
+        }
+        Ok(Some(sum))
+    }
+}
+
+/// Refuses a name that cannot be had, before anything is downloaded or unpacked for it.
+pub(crate) async fn expect_free(
+    session: &Session,
+    project: &str,
+    name: &str,
+) -> Result<(), client::Error> {
+    let refused = |code, why: String| client::Error::Refused(Box::new(Status::new(code, why)));
+    Name::new(name).map_err(|why| refused(Code::InvalidArgument, format!("name: {why}")))?;
+    let is_of_one = !project.is_empty() || session.own_project.is_some();
+    let request = v1::GetImageRequest {
+        image: name.to_owned(),
+        project: project.to_owned(),
+        freshness: None,
+    };
+    match call!(session, ImagesClient<_>, get_image, request).await {
+        // A project may have its own by the name of one that all may use.
+        Ok(found) if found.project.is_empty() && is_of_one => Ok(()),
+        Ok(_) => Err(refused(
+            Code::AlreadyExists,
+            format!("image {name} exists already; choose another name"),
+        )),
+        Err(error) if error.code() == Some(Code::NotFound) => Ok(()),
+        Err(error) => Err(error),
+    }
+}
+
+/// The files of an image, and its origin.
+async fn get(sources: Vec<Source>, sums: &Sums) -> Result<(Vec<Local>, String)> {
+    let origin = match sources.first() {
+        Some(first) => first.from.clone(),
+        None => "no bytes: for simulated hosts".to_owned(),
+    };
+    let mut sum = sums.read(&origin).await?;
+    let unproved = sources.iter().any(|source| source.from.starts_with("http://"));
+    if unproved && (sum.is_none() || sources.len() > 1) {
+        bail!(UNPROVED);
+    }
+    let mut files = Vec::new();
+    for source in sources {
+        files.push(source.get(sum.take()).await?);
+    }
+    Ok((files, origin))
+}
+
+async fn create(session: &Session, asked: Create) -> Result<()> {
+    let Create { name, owner, from, mirrors, disk, qcow2, raw, kernel, initrd, sums } = asked;
+    let project = owner.project;
+    session.expect_owner(&project).await?;
+    let published = from.map(|from| catalogue::find(&from, &mirrors)).transpose()?;
+    let name = name.or(published.as_ref().map(Published::default_name)).unwrap_or_default();
+    let sources = [
+        (None, disk),
+        (Some(Part::Qcow2), qcow2),
+        (Some(Part::Raw), raw),
+        (Some(Part::Kernel), kernel),
+        (Some(Part::Initrd), initrd),
+    ];
+    let sources = sources.into_iter().filter_map(|(part, from)| Some(Source::new(part, from?)));
+    let sources: Vec<Source> = sources.collect();
+    if published.is_some() || !sources.is_empty() {
+        expect_free(session, &project, &name).await?;
+    }
+    let (files, origin) = match published {
+        Some(image) => {
+            let sum = sums.read(&image.url()).await?;
+            let (disk, origin) = image.get(sum).await?;
+            (vec![disk], origin)
+        }
+        None => get(sources, &sums).await?,
+    };
+    let what = format!("image {name} created");
+    let outcome = make(session, project, name, &files, origin).await?;
+    session.settle(&what, Some(outcome)).await
+}
+
+/// Uploads files, and makes an image of them.
+pub(crate) async fn make(
+    session: &Session,
+    project: String,
+    name: String,
+    files: &[Local],
+    origin: String,
+) -> Result<v1::Outcome> {
+    let holder = if files.is_empty() {
+        String::new()
+    } else {
+        let uploads: Vec<Upload> = files.iter().map(|file| file.upload.clone()).collect();
+        let bytes = uploads.iter().map(|upload| upload.size_bytes).sum();
+        let transfer = Transfer::start(&format!("uploading image {name}"), Some(bytes));
+        session.client.upload(&uploads, |more| transfer.advance(more)).await?
+    };
+    let files = files.iter().map(|file| v1::ImageFile {
+        part: file.part.as_str().to_owned(),
+        sha256: file.upload.sha256.clone(),
+        size_bytes: file.upload.size_bytes,
+    });
+    let (mutation, files) = (session.client.mutation().await?, files.collect());
+    let request = v1::CreateImageRequest { mutation, name, files, origin, holder, project };
+    Ok(call!(session, ImagesClient<_>, create_image, request).await?)
+}
+
+pub(crate) async fn run(session: &Session, verb: ImageVerb) -> Result<()> {
+    match verb {
+        ImageVerb::Create(asked) => create(session, *asked).await,
+        ImageVerb::Catalogue(mirrors) => catalogue::show(&session.output, &mirrors),
+        ImageVerb::Get { name, owner } => {
+            let project = owner.project;
+            let request = v1::GetImageRequest { image: name, project, freshness: None };
+            let image = call!(session, ImagesClient<_>, get_image, request).await?;
+            session.output.row(&image, &columns(|row| at(row, "origin")))
+        }
+        ImageVerb::List => {
+            let request = v1::ListImagesRequest::default();
+            let (images, _) = all_pages!(session, ImagesClient<_>, list_images, request, images);
+            session.output.rows(&images, &columns(short_origin))
+        }
+        ImageVerb::Delete { name, owner, confirm } => {
+            confirm.ask(&format!("Delete image {name}?")).await?;
+            let what = format!("image {name} deleted");
+            let mutation = session.client.mutation().await?;
+            let project = owner.project;
+            session.expect_owner(&project).await?;
+            let request = v1::DeleteImageRequest { mutation, image: name, project };
+            let outcome = call!(session, ImagesClient<_>, delete_image, request).await?;
+            session.settle(&what, Some(outcome)).await
+        }
+    }
+}

@@ -1,0 +1,102 @@
+//! Members: who has which role after signing in.
+
+use anyhow::Result;
+use clap::{Args, Subcommand};
+use client::v1::{self, members_client::MembersClient};
+
+use super::project::Owner;
+use crate::{
+    Session, all_pages, call,
+    output::{Column, at, column},
+};
+
+/// What may be done with members.
+#[derive(Clone, Debug, Subcommand)]
+pub enum Verb {
+    /// Give a person or a group a role, in the whole cluster or in one project.
+    ///
+    /// If they have another role there, it is replaced, and whoever is signed in with it has to sign in again.
+    #[command(
+        after_help = "Examples:\n  novacron member add --issuer corp --group web-team --role operator --project red\n  novacron member add --issuer corp --user 248289761001 --role admin"
+    )]
+    Add {
+        #[command(flatten)]
+        who: Who,
+        /// The role: viewer, operator or admin.
+        #[arg(long, default_value = "viewer")]
+        role: String,
+    },
+    /// List people and groups with a role.
+    #[command(visible_alias = "ls")]
+    List,
+    /// Take the role from a person or a group, and sign out whoever has signed in with it.
+    #[command(visible_alias = "rm")]
+    Remove {
+        #[command(flatten)]
+        who: Who,
+    },
+}
+
+/// A person or a group, and where they have the role.
+#[derive(Args, Clone, Debug)]
+#[command(mut_arg(
+    "project",
+    Owner::help(
+        "The only project in which they have the role. Default: the whole cluster or, for whoever has the credential of a project, that one"
+    )
+))]
+pub struct Who {
+    /// The issuer that knows them.
+    #[arg(long, value_name = "NAME")]
+    issuer: String,
+    /// A person's subject (`sub`) at the issuer. Without a role, signing in fails and shows it.
+    #[arg(long, value_name = "SUBJECT", required_unless_present = "group")]
+    user: Option<String>,
+    /// Everybody in a group.
+    #[arg(long, value_name = "NAME", conflicts_with = "user")]
+    group: Option<String>,
+    #[command(flatten)]
+    owner: Owner,
+}
+
+impl Who {
+    fn called(&self) -> &str {
+        self.user.as_deref().or(self.group.as_deref()).unwrap_or_default()
+    }
+}
+
+const COLUMNS: &[Column] = &[
+    column("ISSUER", |row| at(row, "issuer")),
+    column("USER", |row| at(row, "user")),
+    column("GROUP", |row| at(row, "group")),
+    column("ROLE", |row| at(row, "role")),
+    column("PROJECT", |row| at(row, "project")),
+];
+
+pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
+    match verb {
+        Verb::Add { who, role } => {
+            let what = format!("{} has the role {role}", who.called());
+            let mutation = session.client.mutation().await?;
+            let Who { issuer, user, group, owner: Owner { project } } = who;
+            let (user, group) = (user.unwrap_or_default(), group.unwrap_or_default());
+            let request = v1::AddMemberRequest { mutation, issuer, user, group, role, project };
+            let outcome = call!(session, MembersClient<_>, add_member, request).await?;
+            session.settle(&what, Some(outcome)).await
+        }
+        Verb::List => {
+            let request = v1::ListMembersRequest::default();
+            let (rows, _) = all_pages!(session, MembersClient<_>, list_members, request, members);
+            session.output.rows(&rows, COLUMNS)
+        }
+        Verb::Remove { who } => {
+            let what = format!("{} removed", who.called());
+            let mutation = session.client.mutation().await?;
+            let Who { issuer, user, group, owner: Owner { project } } = who;
+            let (user, group) = (user.unwrap_or_default(), group.unwrap_or_default());
+            let request = v1::RemoveMemberRequest { mutation, issuer, user, group, project };
+            let outcome = call!(session, MembersClient<_>, remove_member, request).await?;
+            session.settle(&what, Some(outcome)).await
+        }
+    }
+}

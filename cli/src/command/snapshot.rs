@@ -1,0 +1,169 @@
+//! Snapshots of VMs.
+
+use anyhow::Result;
+use clap::{Args, Subcommand};
+use client::v1::{self, snapshots_client::SnapshotsClient};
+use jiff::Timestamp;
+use serde_json::Value;
+
+use super::vm::Project;
+use crate::{
+    Session, all_pages, call,
+    confirm::Confirm,
+    output::{Column, at, column, wide},
+};
+
+/// Which snapshot.
+#[derive(Args, Clone, Debug)]
+pub struct Which {
+    /// The name or id of the VM.
+    vm: String,
+    /// The name of the snapshot.
+    snapshot: String,
+    #[command(flatten)]
+    project: Project,
+}
+
+impl Which {
+    async fn request(self, session: &Session) -> Result<v1::SnapshotRequest> {
+        Ok(v1::SnapshotRequest {
+            mutation: session.client.mutation().await?,
+            project: self.project.of(session),
+            vm: self.vm,
+            snapshot: self.snapshot,
+        })
+    }
+}
+
+/// What may be done with snapshots.
+#[derive(Clone, Debug, Subcommand)]
+pub enum Verb {
+    /// Take a snapshot of all disks of a VM, while its guest runs too.
+    ///
+    /// If the guest has a guest agent, its file systems are frozen for that moment. Otherwise the snapshot is as after a
+    /// power failure.
+    #[command(
+        after_help = "Examples:\n  novacron snapshot create web before-upgrade\n  novacron vm rollback web before-upgrade"
+    )]
+    Create {
+        /// The name or id of the VM.
+        vm: String,
+        /// The name of the snapshot. Default: the time, as in 20260302-091407.
+        name: Option<String>,
+        #[command(flatten)]
+        project: Project,
+        /// Fail if the guest agent cannot freeze the file systems.
+        #[arg(long)]
+        must_freeze: bool,
+    },
+    /// Show one snapshot.
+    #[command(visible_alias = "show")]
+    Get(Which),
+    /// List the snapshots of a VM, or of all VMs.
+    #[command(visible_alias = "ls")]
+    List {
+        /// The name or id of the VM. Default: all VMs of the project.
+        #[arg(default_value = "-", hide_default_value = true)]
+        vm: String,
+        #[command(flatten)]
+        project: Project,
+    },
+    /// Delete a snapshot. The VM keeps its data.
+    #[command(visible_alias = "rm")]
+    Delete {
+        #[command(flatten)]
+        which: Which,
+        #[command(flatten)]
+        confirm: Confirm,
+    },
+}
+
+const COLUMNS: &[Column] = &[
+    column("VM", |row| at(row, "vm")),
+    column("NAME", |row| at(row, "name")),
+    column("STATE", |row| at(row, "state")),
+    column("FROZEN", |row| if row["frozen"] == true { "yes" } else { "no" }.to_owned()),
+    column("CREATED", |row| at(row, "createdAt")),
+    wide("EXPIRES IN", |row| {
+        let seconds = row["expiresInSeconds"].as_str().and_then(|text| text.parse::<u64>().ok());
+        seconds.map_or_else(|| "-".to_owned(), |seconds| format!("{} h", seconds.div_ceil(3_600)))
+    }),
+    wide("VOLUMES", |row| names(&row["volumes"], |volume| volume)),
+    wide("NOT ROLLED BACK", |row| names(&row["skippedVolumes"], |volume| &volume["name"])),
+];
+
+/// Joins the names in a list.
+fn names(list: &Value, name: fn(&Value) -> &Value) -> String {
+    let names = list.as_array().into_iter().flatten().filter_map(|item| name(item).as_str());
+    let names = names.collect::<Vec<_>>().join(",");
+    if names.is_empty() { "-".to_owned() } else { names }
+}
+
+pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
+    match verb {
+        Verb::Create { vm, name, project, must_freeze } => {
+            let now = || Timestamp::now().strftime("%Y%m%d-%H%M%S").to_string();
+            let name = name.unwrap_or_else(now);
+            let done = format!("snapshot {name} of VM {vm} taken");
+            let request = v1::CreateSnapshotRequest {
+                mutation: session.client.mutation().await?,
+                project: project.of(session),
+                vm,
+                name,
+                must_freeze,
+            };
+            let outcome = call!(session, SnapshotsClient<_>, create_snapshot, request).await?;
+            session.settle(&done, Some(outcome)).await
+        }
+        Verb::Get(which) => {
+            let project = which.project.of(session);
+            let snapshot = get(session, project, which.vm, which.snapshot).await?;
+            session.output.row(&snapshot, COLUMNS)
+        }
+        Verb::List { vm, project } => {
+            let request = v1::ListSnapshotsRequest {
+                project: project.of(session),
+                vm,
+                page: Some(v1::Page { page_size: 1000, ..Default::default() }),
+                freshness: None,
+            };
+            let (snapshots, _) =
+                all_pages!(session, SnapshotsClient<_>, list_snapshots, request, snapshots);
+            session.output.rows(&snapshots, COLUMNS)
+        }
+        Verb::Delete { which, confirm } => {
+            confirm.ask(&format!("Delete snapshot {} of VM {}?", which.snapshot, which.vm)).await?;
+            let done = format!("snapshot {} of VM {} deleted", which.snapshot, which.vm);
+            let request = which.request(session).await?;
+            let outcome = call!(session, SnapshotsClient<_>, delete_snapshot, request).await?;
+            session.settle(&done, Some(outcome)).await
+        }
+    }
+}
+
+pub(crate) async fn get(
+    session: &Session,
+    project: String,
+    vm: String,
+    snapshot: String,
+) -> Result<v1::Snapshot> {
+    let request = v1::GetSnapshotRequest { project, vm, snapshot, freshness: None };
+    Ok(call!(session, SnapshotsClient<_>, get_snapshot, request).await?)
+}
+
+/// Has the disks of a VM go back to a snapshot.
+pub(crate) async fn roll_back(session: &Session, which: Which) -> Result<()> {
+    let done = format!("VM {} rolled back", which.vm);
+    let list = format!("novacron snapshot list {}", which.vm);
+    let request = which.request(session).await?;
+    let (project, vm, name) =
+        (request.project.clone(), request.vm.clone(), request.snapshot.clone());
+    let snapshot = get(session, project, vm, name).await?;
+    let outcome = call!(session, SnapshotsClient<_>, roll_back_vm, request).await?;
+    for volume in snapshot.skipped_volumes {
+        eprintln!("warning: volume {} is not rolled back: {}", volume.name, volume.message);
+    }
+    session.settle(&done, Some(outcome)).await?;
+    eprintln!("what the disks had before is kept for a day: `{list}` shows it as replaced-N");
+    Ok(())
+}

@@ -1,0 +1,70 @@
+//! Join tokens.
+
+use anyhow::Result;
+use clap::Subcommand;
+use client::v1::{self, tokens_client::TokensClient};
+
+use super::credential::shown_once;
+use crate::{
+    Session, all_pages, call,
+    output::{Column, at, column},
+    when,
+};
+
+/// What may be done with join tokens.
+#[derive(Clone, Debug, Subcommand)]
+pub enum TokenVerb {
+    /// Create a join token, and print the command to run on the new node. The token is shown only once.
+    Create {
+        /// Admit only a node with this name.
+        #[arg(long, value_name = "NAME", default_value = "")]
+        node: String,
+        /// How long the token is valid: seconds, or with a unit as in 2h; 0 for 15 minutes.
+        #[arg(long, value_name = "TIME", default_value = "0", value_parser = when::seconds)]
+        ttl: u32,
+    },
+    /// List join tokens, without their secrets.
+    #[command(visible_alias = "ls")]
+    List,
+    /// Revoke a join token.
+    #[command(visible_alias = "rm")]
+    Revoke {
+        /// The id of the token.
+        id: String,
+    },
+}
+
+const COLUMNS: &[Column] = &[
+    column("ID", |row| at(row, "id")),
+    column("NODE", |row| at(row, "node")),
+    column("STATUS", |row| at(row, "status")),
+    column("EXPIRES", |row| at(row, "expiresAt")),
+];
+
+pub(crate) async fn run(session: &Session, verb: TokenVerb) -> Result<()> {
+    let mutation = session.client.mutation().await?;
+    match verb {
+        TokenVerb::Create { node, ttl } => {
+            let request = v1::CreateTokenRequest { mutation, node, ttl_seconds: ttl };
+            let answer = call!(session, TokensClient<_>, create_token, request).await?;
+            shown_once("token", &answer.token)?;
+            if session.output.is_structured() {
+                return session.tell("", answer);
+            }
+            eprintln!("Run this on the new machine. It works only once:");
+            println!("novacron join {}", answer.token);
+            Ok(())
+        }
+        TokenVerb::List => {
+            let request = v1::ListTokensRequest::default();
+            let (rows, _) = all_pages!(session, TokensClient<_>, list_tokens, request, tokens);
+            session.output.rows(&rows, COLUMNS)
+        }
+        TokenVerb::Revoke { id } => {
+            let what = format!("token {id} revoked");
+            let request = v1::RevokeTokenRequest { mutation, token: id };
+            let outcome = call!(session, TokensClient<_>, revoke_token, request).await?;
+            session.settle(&what, Some(outcome)).await
+        }
+    }
+}

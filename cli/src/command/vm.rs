@@ -1,0 +1,370 @@
+//! VMs.
+
+mod adopt;
+mod console;
+mod delete;
+pub(super) mod identity;
+pub(super) mod import;
+mod many;
+mod placement;
+mod screen;
+mod ssh;
+mod verb;
+
+pub use adopt::Adopt;
+pub use verb::{MigrateFlags, Project, Selection, Verb};
+
+use std::{collections::BTreeSet, slice};
+
+use anyhow::Result;
+use client::v1::{
+    self, operations_client::OperationsClient, vms_client::VmsClient, volumes_client::VolumesClient,
+};
+use many::Action;
+
+use super::{snapshot, volume};
+use crate::{
+    Session, all_pages, call,
+    exit::Exit,
+    manifest, metrics,
+    output::{self, Column, Format, at, bytes, column, number, plain, wide},
+    price,
+    spec::SpecFlags,
+};
+
+const USAGE_COLUMNS: &[Column] = &[
+    column("CPU SECONDS", |row| {
+        let ns = number(row, "cpuNs").parse::<u64>().unwrap_or(0);
+        format!("{:.1}", std::time::Duration::from_nanos(ns).as_secs_f64())
+    }),
+    column("MEMORY", |row| format!("{} MiB", number(row, "memoryMib"))),
+    column("DISK READ", |row| bytes(row, "diskReadBytes")),
+    column("WRITTEN", |row| bytes(row, "diskWrittenBytes")),
+    column("NETWORK IN", |row| bytes(row, "networkReceivedBytes")),
+    column("OUT", |row| bytes(row, "networkSentBytes")),
+];
+
+pub(crate) const COLUMNS: &[Column] = &[
+    column("NAME", |row| at(row, "name")),
+    wide("PROJECT", |row| at(row, "project")),
+    column("PHASE", |row| at(row, "phase")),
+    column("HOST", |row| at(row, "host")),
+    column("VCPUS", |row| number(row, "spec.vcpus")),
+    column("MEMORY", |row| format!("{} MiB", number(row, "spec.memoryMib"))),
+    column("IMAGE", |row| at(row, "spec.image")),
+    wide("POLICY", |row| at(row, "spec.runPolicy")),
+    wide("RESTARTS", |row| number(row, "restarts")),
+    wide("CREATED", |row| at(row, "createdAt")),
+    wide("ID", |row| at(row, "id")),
+    wide("MESSAGE", |row| at(row, "message")),
+    column("ADDRESSES", |row| output::list(row, "addresses")),
+    wide("MACS", |row| output::list(row, "macs")),
+    wide("PROVIDER", |row| at(row, "rental.provider")),
+    wide("MACHINE", |row| at(row, "rental.machine")),
+    wide("PRICE", |row| price::at(row, "rental.priceMicrosPerHour")),
+    wide("SPOT SAVES", price::saved),
+    wide("REBOOT", |row| if row["restartNeeded"] == true { "needed" } else { "-" }.to_owned()),
+];
+
+/// Of [`COLUMNS`], those that matter only when the machine is rented.
+const RENTED: [&str; 3] = ["PROVIDER", "MACHINE", "PRICE"];
+/// That which matters only for a spot machine.
+const SPOT: &str = "SPOT SAVES";
+
+/// The columns for one VM. Whoever pays for its machine sees that at once.
+fn columns_of(vm: &v1::Vm) -> Vec<Column> {
+    let is_shown = |column: &Column| match &vm.rental {
+        _ if column.head == "MESSAGE" => !vm.message.is_empty(),
+        Some(rental) => RENTED.contains(&column.head) || rental.spot && column.head == SPOT,
+        None => false,
+    };
+    COLUMNS.iter().map(|it| Column { wide: it.wide && !is_shown(it), ..*it }).collect()
+}
+
+pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
+    match verb {
+        Verb::Create { name, project, spec, from, stopped, dry_run } => {
+            let project = project.of(session);
+            let spec = match &from {
+                Some((vm, snapshot)) => cloned_spec(session, &project, vm, snapshot, *spec).await?,
+                None => new_spec(*spec)?,
+            };
+            identity::warn_of_duplicates(session, &[(&project, &name, &spec)]).await?;
+            match dry_run {
+                true => placement::dry_run(session, project, name, spec).await,
+                false => create(session, name, project, spec, from, stopped).await,
+            }
+        }
+        Verb::Import(import) => import::run(session, import).await,
+        Verb::Adopt(adopt) => adopt::run(session, adopt).await,
+        Verb::Get { name, project } => {
+            let vm = get(session, &project.of(session), &name).await?;
+            show_manifest(session, slice::from_ref(&vm))
+                .unwrap_or_else(|| session.output.row(&vm, &columns_of(&vm)))
+        }
+        Verb::List { project, all_projects, selector, sort, watch } => {
+            let project = if all_projects { "-".to_owned() } else { project.of(session) };
+            let page = v1::Page {
+                filter: selector,
+                order_by: sort,
+                page_size: 1000,
+                ..Default::default()
+            };
+            let (vms, revision) = list(session, &project, page.clone()).await?;
+            show_manifest(session, &vms).unwrap_or_else(|| session.output.rows(&vms, COLUMNS))?;
+            if watch { follow(session, &project, page, &vms, revision).await } else { Ok(()) }
+        }
+        Verb::Describe { name, project } => describe(session, &project.of(session), &name).await,
+        Verb::Why { name, project, host } => {
+            placement::why(session, project.of(session), name, host).await
+        }
+        Verb::Logs { name, project, follow } => {
+            console::logs(session, &project.of(session), &name, follow).await
+        }
+        Verb::Console { name, project } => {
+            console::attach(session, &project.of(session), &name).await
+        }
+        Verb::Screen(screen) => screen::run(session, screen).await,
+        Verb::Ssh(ssh) => ssh::run(session, ssh).await,
+        Verb::Usage { name, project } => {
+            let request = v1::GetVmUsageRequest { project: project.of(session), vm: name };
+            let usage = call!(session, VmsClient<_>, get_vm_usage, request).await?;
+            session.output.row(&usage, USAGE_COLUMNS)
+        }
+        Verb::Top { project, top } => metrics::top_vms(session, &project, &top).await,
+        Verb::Metrics { name, project, window } => {
+            metrics::of_vm(session, project, name, &window).await
+        }
+        Verb::Update { name, project, spec } => {
+            update(session, &project.of(session), &name, *spec).await
+        }
+        Verb::Start(selection) => many::each(session, selection, Action::Start).await,
+        Verb::Stop { selection, force } => {
+            many::each(session, selection, Action::Stop { force }).await
+        }
+        Verb::Reboot { selection, force } => {
+            many::each(session, selection, Action::Reboot { force }).await
+        }
+        Verb::Pause(selection) => many::each(session, selection, Action::Pause).await,
+        Verb::Resume(selection) => many::each(session, selection, Action::Resume).await,
+        Verb::Migrate { selection, flags } => {
+            many::each(session, selection, Action::Migrate(&flags)).await
+        }
+        Verb::MoveDisks { name, to, project } => {
+            move_disks(session, project.of(session), name, to.told()).await
+        }
+        Verb::Attach { name, volume, project } => {
+            volume::attach(session, project.of(session), name, volume).await
+        }
+        Verb::Detach { name, volume, project } => {
+            let project = project.of(session);
+            ensure_attached(session, &project, &name, &volume).await?;
+            volume::detach(session, project, volume).await
+        }
+        Verb::Rollback(which) => snapshot::roll_back(session, which).await,
+        Verb::Delete { selection, confirm, dry_run } => {
+            delete::run(session, selection, confirm, dry_run).await
+        }
+    }
+}
+
+/// Prints VMs as a file for `apply`, if that is asked for.
+fn show_manifest(session: &Session, vms: &[v1::Vm]) -> Option<Result<()>> {
+    let wanted = session.output.format == Format::Manifest;
+    wanted.then(|| manifest::write(vms).map(|text| print!("{text}")))
+}
+
+/// Small enough for anybody's first try.
+pub(crate) fn modest() -> v1::VmSpec {
+    v1::VmSpec { vcpus: 1, memory_mib: 256, ..Default::default() }
+}
+
+/// What a new VM is to be like.
+fn new_spec(flags: SpecFlags) -> Result<v1::VmSpec> {
+    let mut spec = modest();
+    flags.put_into(&mut spec)?;
+    if spec.image.is_empty() {
+        let text = "a VM needs an image: name one with --image; `novacron image list` shows all";
+        return Err(Exit::Usage(text.to_owned()).into());
+    }
+    Ok(spec)
+}
+
+/// Returns the spec of a clone: the snapshot's with the flags applied, without deletion protection and fixed addresses.
+async fn cloned_spec(
+    session: &Session,
+    project: &str,
+    vm: &str,
+    snapshot: &str,
+    flags: SpecFlags,
+) -> Result<v1::VmSpec> {
+    let found =
+        snapshot::get(session, project.to_owned(), vm.to_owned(), snapshot.to_owned()).await?;
+    let had = found.skipped_volumes.iter().filter(|volume| volume.reason != "attached_later");
+    for volume in found.volumes.iter().chain(had.map(|volume| &volume.name)) {
+        eprintln!("warning: volume {volume} of VM {vm} is not cloned; a clone gets no volumes");
+    }
+    let origin = found.spec.unwrap_or_default();
+    let mut spec = v1::VmSpec { deletion_protection: false, ..identity::for_clone(&origin) };
+    flags.put_into(&mut spec)?;
+    identity::explain_clone(vm, &origin, &spec);
+    Ok(spec)
+}
+
+/// Moves the disks that a VM was created with, and names its volumes that stay elsewhere.
+async fn move_disks(
+    session: &Session,
+    project: String,
+    name: String,
+    (pool, place): (String, String),
+) -> Result<()> {
+    let vm = get(session, &project, &name).await?;
+    let volumes = volume::all(session, &project).await?;
+    let staying: Vec<_> = volumes.iter().filter(|it| it.vm == vm.name && it.pool != pool).collect();
+    let mutation = session.client.mutation().await?;
+    let request = v1::MoveVmDisksRequest { mutation, project, vm: name.clone(), pool };
+    let outcome = call!(session, VmsClient<_>, move_vm_disks, request).await?;
+    for volume in staying {
+        eprintln!("warning: volume {} is not moved; use `novacron volume move`", volume.name);
+    }
+    session.settle(&format!("disks of VM {name} moved to {place}"), Some(outcome)).await
+}
+
+/// Refuses to take a volume from another VM than was named.
+async fn ensure_attached(session: &Session, project: &str, vm: &str, volume: &str) -> Result<()> {
+    let vm = get(session, project, vm).await?;
+    let request = v1::GetVolumeRequest {
+        project: project.to_owned(),
+        volume: volume.to_owned(),
+        freshness: None,
+    };
+    let found = call!(session, VolumesClient<_>, get_volume, request).await?;
+    if found.vm == vm.name {
+        return Ok(());
+    }
+    let has_it = if found.vm.is_empty() { "no VM" } else { &found.vm };
+    Err(Exit::Usage(format!("volume {volume} is not attached to VM {}, but to {has_it}", vm.name))
+        .into())
+}
+
+pub(crate) async fn create(
+    session: &Session,
+    name: String,
+    project: String,
+    spec: v1::VmSpec,
+    from: Option<(String, String)>,
+    stopped: bool,
+) -> Result<()> {
+    let from = from.map(|(vm, snapshot)| v1::SnapshotOfVm { vm, snapshot });
+    let request = v1::CreateVmRequest {
+        mutation: session.client.mutation().await?,
+        project,
+        name: name.clone(),
+        spec: Some(spec),
+        stopped,
+        from,
+    };
+    let outcome = call!(session, VmsClient<_>, create_vm, request).await?;
+    session.settle_vm(&name, "created", &outcome).await
+}
+
+pub(crate) async fn get(session: &Session, project: &str, name: &str) -> Result<v1::Vm> {
+    let (project, vm) = (project.to_owned(), name.to_owned());
+    let request = v1::GetVmRequest { project, vm, freshness: None };
+    Ok(call!(session, VmsClient<_>, get_vm, request).await?)
+}
+
+async fn list(session: &Session, project: &str, page: v1::Page) -> Result<(Vec<v1::Vm>, u64)> {
+    let request =
+        v1::ListVmsRequest { project: project.to_owned(), page: Some(page), ..Default::default() };
+    Ok(all_pages!(session, VmsClient<_>, list_vms, request, vms))
+}
+
+/// Prints the changes of the VMs that are in the list, and of those that come to it.
+async fn follow(
+    session: &Session,
+    project: &str,
+    page: v1::Page,
+    listed: &[v1::Vm],
+    revision: u64,
+) -> Result<()> {
+    let ids = |vms: &[v1::Vm]| vms.iter().map(|vm| vm.id.clone()).collect::<BTreeSet<_>>();
+    let mut listed = ids(listed);
+    let of = if project == "-" { String::new() } else { project.to_owned() };
+    let kinds = vec!["vm".to_owned()];
+    let request =
+        v1::WatchRequest { since_revision: revision, kinds, project: of, ..Default::default() };
+    let mut watch = session.client.watch(request);
+    loop {
+        let mut changes = watch.next().await?.changes;
+        if !page.filter.is_empty() && !changes.is_empty() {
+            // A watch knows no filter. What has left the list is still told of: its deletion would be missed otherwise.
+            listed.extend(ids(&list(session, project, page.clone()).await?.0));
+            changes.retain(|it| listed.contains(&it.object));
+        }
+        for change in changes {
+            match change.vm {
+                Some(vm) => {
+                    let host = if vm.host.is_empty() { "-" } else { &vm.host };
+                    println!("{:<24} {:<12} {host}", vm.name, vm.phase);
+                }
+                None if change.deleted => {
+                    let name = if change.name.is_empty() { &change.object } else { &change.name };
+                    println!("{name:<24} deleted");
+                }
+                // Its deletion follows.
+                None => {}
+            }
+        }
+    }
+}
+
+async fn describe(session: &Session, project: &str, name: &str) -> Result<()> {
+    let vm = get(session, project, name).await?;
+    print!("{}", describe_text(&serde_json::to_value(&vm)?));
+    let page = v1::Page {
+        filter: format!("project={} AND vm={}", vm.project, vm.name),
+        order_by: "created_at desc".to_owned(),
+        page_size: 10,
+        ..Default::default()
+    };
+    let request = v1::ListOperationsRequest { page: Some(page), freshness: None };
+    let found = call!(session, OperationsClient<_>, list_operations, request).await?;
+    println!("last operations:");
+    for operation in found.operations {
+        println!(
+            "  {}  {:<8} {:<12} {}",
+            operation.created_at,
+            operation.kind,
+            operation.status,
+            plain(&operation.message)
+        );
+    }
+    Ok(())
+}
+
+/// Every field on a line of its own.
+fn describe_text(value: &serde_json::Value) -> String {
+    serde_saphyr::to_string(value).unwrap_or_default()
+}
+
+async fn update(session: &Session, project: &str, name: &str, flags: SpecFlags) -> Result<()> {
+    let vm = get(session, project, name).await?;
+    let mut spec = vm.spec.unwrap_or_default();
+    flags.put_into(&mut spec)?;
+    let request = v1::UpdateVmRequest {
+        mutation: session.client.mutation().await?,
+        project: project.to_owned(),
+        vm: vm.id,
+        spec: Some(spec),
+        etag: vm.etag,
+    };
+    let outcome = call!(session, VmsClient<_>, update_vm, request).await?;
+    session.settle_vm(name, "updated", &outcome).await?;
+    let vm = get(session, project, name).await?;
+    // Where its host is lost it starts elsewhere, with all of the change.
+    if vm.restart_needed && vm.phase != "unknown" {
+        eprintln!("part of the change takes effect when the VM is rebooted");
+    }
+    Ok(())
+}

@@ -1,0 +1,96 @@
+//! `vm delete`: on a terminal it lists what will be lost, and asks.
+
+use anyhow::Result;
+use client::v1::{self, snapshots_client::SnapshotsClient};
+
+use super::{
+    COLUMNS, Selection,
+    many::{Action, each, ensure_some, selected},
+};
+use crate::{Session, all_pages, command::volume, confirm::Confirm};
+
+pub(super) async fn run(
+    session: &Session,
+    mut selection: Selection,
+    confirm: Confirm,
+    dry_run: bool,
+) -> Result<()> {
+    ensure_some(&selection)?;
+    if dry_run {
+        return session.output.rows(&selected(session, &selection).await?, COLUMNS);
+    }
+    let vms = match selected(session, &selection).await {
+        Ok(vms) => vms,
+        Err(error) if confirm.asks() => return Err(error),
+        // `each` reports a missing VM, and deletes the others.
+        Err(_) => Vec::new(),
+    };
+    for vm in vms.iter().filter(|vm| vm.adopted) {
+        eprintln!("VM {} was adopted: the files that it came with are deleted too", vm.name);
+    }
+    if confirm.asks() {
+        let project = selection.project.of(session);
+        confirm.ask(&question(session, &project, &vms).await?).await?;
+        // VMs that match the filter only by now were not confirmed.
+        selection.names = vms.into_iter().map(|vm| vm.name).collect();
+        selection.selector = None;
+    }
+    each(session, selection, Action::Delete).await
+}
+
+async fn question(session: &Session, project: &str, vms: &[v1::Vm]) -> Result<String> {
+    let is_selected = |name: &str| vms.iter().any(|vm| vm.name == name);
+    let page = Some(v1::Page { page_size: 1000, ..Default::default() });
+    let request = v1::ListSnapshotsRequest {
+        project: project.to_owned(),
+        vm: "-".to_owned(),
+        page,
+        freshness: None,
+    };
+    let (snapshots, _) =
+        all_pages!(session, SnapshotsClient<_>, list_snapshots, request, snapshots);
+    let volumes = volume::all(session, project).await?;
+
+    let snapshots = snapshots.iter().filter(|it| is_selected(&it.vm));
+    let volumes = |deleted: bool| -> Vec<String> {
+        let attached = volumes.iter().filter(|it| is_selected(&it.vm));
+        attached.filter(|it| it.delete_with_vm == deleted).map(|it| it.name.clone()).collect()
+    };
+    let lists: [(&str, Vec<String>); 4] = [
+        ("VMs", vms.iter().map(|vm| format!("{} ({})", vm.name, vm.phase)).collect()),
+        ("Snapshots deleted too", snapshots.map(|it| format!("{}/{}", it.vm, it.name)).collect()),
+        ("Volumes deleted too", volumes(true)),
+        ("Volumes kept", volumes(false)),
+    ];
+    let lists = lists.iter().filter(|(_, names)| !names.is_empty());
+    let mut lines: Vec<String> =
+        lists.map(|(heading, names)| format!("{heading}: {}", abridged(names))).collect();
+    lines.push(match vms {
+        [vm] => format!("Delete VM {} of project {project} and its disks?", vm.name),
+        _ => format!("Delete {} VMs of project {project} and their disks?", vms.len()),
+    });
+    Ok(lines.join("\n"))
+}
+
+/// Joins as many names as a user reads before answering, and counts the rest.
+fn abridged(names: &[String]) -> String {
+    const NAMED_MAX: usize = 10;
+    let (named, rest) = names.split_at(names.len().min(NAMED_MAX));
+    match rest.len() {
+        0 => named.join(", "),
+        more => format!("{} and {more} more", named.join(", ")),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn long_lists_are_abridged() {
+        for (count, end) in [(2, "web-1, web-2"), (10, "web-9, web-10"), (11, "web-10 and 1 more")]
+        {
+            let names: Vec<String> = (1..=count).map(|number| format!("web-{number}")).collect();
+            let text = super::abridged(&names);
+            assert!(text.starts_with("web-1, ") && text.ends_with(end), "{text}");
+        }
+    }
+}

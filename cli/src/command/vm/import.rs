@@ -1,0 +1,257 @@
+//! VMs that come from other systems, by their files: the configuration says what the VM is like, and its boot disk
+//! becomes an image.
+
+mod machine;
+mod ovf;
+mod proxmox;
+
+use std::{
+    fs::File,
+    io::Read,
+    path::{Path, PathBuf},
+};
+
+use anyhow::{Context, Result};
+use clap::Args;
+
+use super::Project;
+use crate::{
+    Session,
+    command::{image, vm},
+    exit::{Exit, exit_code},
+    output::{Column, Output, at, column, plain},
+    source::{Source, foreign},
+    spec::SpecFlags,
+    text,
+};
+pub(crate) use machine::allowed;
+use machine::{Disk, Machine};
+
+/// Bytes of a configuration.
+const CONFIGURATION_BYTES_MAX: u64 = 4 << 20;
+
+/// A VM of another system.
+#[derive(Args, Clone, Debug)]
+pub struct Import {
+    /// The VM's configuration: ID.conf of Proxmox VE, an .ovf or an .ova file.
+    #[arg(value_name = "FILE")]
+    configuration: PathBuf,
+    /// The file or block device of the boot disk. Default: the one that the configuration names, in the same folder or in
+    /// the .ova file.
+    #[arg(value_name = "DISK")]
+    files: Vec<PathBuf>,
+    /// The name of the VM and of its image. Default: the VM's name there, with '-' for what names cannot have.
+    #[arg(long, value_name = "NAME")]
+    name: Option<String>,
+    #[command(flatten)]
+    project: Project,
+    /// Leave the data of further disks behind. Without this, VMs with several disks are refused.
+    #[arg(long)]
+    boot_disk_only: bool,
+    /// Do not start the VM.
+    #[arg(long)]
+    stopped: bool,
+    /// Only show what becomes of each setting. This needs no cluster.
+    #[arg(long)]
+    pub(crate) dry_run: bool,
+    #[command(flatten)]
+    spec: Box<SpecFlags>,
+}
+
+const COLUMNS: &[Column] = &[
+    column("SETTING", |row| at(row, "key")),
+    column("VALUE", |row| shortened(&at(row, "value"))),
+    column("TAKEN OVER", |row| if row["takenOver"] == true { "yes" } else { "no" }.to_owned()),
+    column("BECOMES", |row| at(row, "becomes")),
+];
+
+/// As much of a text as a column has room for.
+fn shortened(text: &str) -> String {
+    const LETTERS: usize = 40;
+    match text.char_indices().nth(LETTERS) {
+        Some((end, _)) => format!("{}…", &text[..end]),
+        None => text.to_owned(),
+    }
+}
+
+/// What a configuration means, and where its boot disk is.
+struct Plan {
+    machine: Machine,
+    boot_disk: Result<Source>,
+}
+
+impl Plan {
+    fn of(import: &Import) -> Result<Plan> {
+        let path = &import.configuration;
+        let (mut machine, is_archive) = read(path)?;
+        if let Some(name) = &import.name {
+            name.clone_into(&mut machine.name);
+            machine.settings.retain(|setting| !setting.key.eq_ignore_ascii_case("name"));
+        }
+        if machine.name.is_empty() {
+            let text = format!(
+                "{} gives the VM no name that can be used; choose one with --name",
+                path.display()
+            );
+            return Err(Exit::Usage(text).into());
+        }
+        let image = format!("image {}, from which the VM boots", machine.name);
+        for (number, disk) in machine.disks.clone().iter().enumerate() {
+            match number {
+                0 => machine.takes(&disk.key, &disk.place, image.as_str()),
+                _ => machine.lacks(
+                    &disk.key,
+                    &disk.place,
+                    "not taken over yet: the data stays where it is",
+                ),
+            }
+        }
+        machine.settings.sort_by_key(|setting| setting.taken_over);
+        let boot_disk = match machine.disks.first() {
+            Some(disk) if is_archive && import.files.is_empty() => Ok(Source {
+                member: Some(disk.place.clone()),
+                ..Source::new(None, path.display().to_string())
+            }),
+            Some(disk) => find(disk, path, &import.files).map(|path| Source {
+                shrink: true,
+                ..Source::new(None, path.display().to_string())
+            }),
+            None => Err(Exit::Usage(format!("{} has no disk with data", path.display())).into()),
+        };
+        Ok(Plan { machine, boot_disk })
+    }
+
+    /// Refuses what would lose data without a word.
+    fn expect_whole(&self, import: &Import) -> Result<()> {
+        let further = self.machine.disks.iter().skip(1).map(|disk| disk.key.as_str());
+        let further = further.collect::<Vec<_>>().join(", ");
+        if further.is_empty() || import.boot_disk_only {
+            return Ok(());
+        }
+        let text = format!(
+            "only the boot disk can be imported, and the VM has data on others too: {further}; add --boot-disk-only to \
+             leave them behind, and --disk SIZE for an empty disk to copy the data to"
+        );
+        Err(Exit::Usage(text).into())
+    }
+}
+
+/// Reads a configuration, and whether it was in an archive, with its disks.
+fn read(path: &Path) -> Result<(Machine, bool)> {
+    let name = path.display();
+    let unreadable = || format!("cannot read {name}");
+    let file = File::open(path).with_context(unreadable)?;
+    let mut bytes = Vec::new();
+    file.take(CONFIGURATION_BYTES_MAX).read_to_end(&mut bytes).with_context(unreadable)?;
+    let is_archive = foreign::is_archive(&bytes);
+    if is_archive {
+        let described = foreign::description(path).with_context(unreadable)?;
+        bytes = described
+            .with_context(|| format!("{name} has no .ovf file in it; export the VM again"))?;
+    }
+    let id = path.file_stem().unwrap_or_default().to_string_lossy();
+    let machine = match text::decode(&bytes) {
+        Some(text) if text.trim_start().starts_with('<') => ovf::read(&text),
+        Some(text) => proxmox::read(&text, &id),
+        None => {
+            Err("is no configuration of a VM; give that first, and the disk after it".to_owned())
+        }
+    };
+    let machine = machine.map_err(|why| Exit::Usage(format!("{name} {why}")))?;
+    Ok((machine, is_archive))
+}
+
+/// The file of a disk: one that was given, or one beside the configuration. Whatever a configuration says, no file
+/// elsewhere is read.
+fn find(disk: &Disk, configuration: &Path, given: &[PathBuf]) -> Result<PathBuf> {
+    let stem = |path: &Path| path.file_stem().unwrap_or_default().to_string_lossy().to_lowercase();
+    let is_meant =
+        |path: &&PathBuf| disk.files.iter().any(|file| stem(Path::new(file)) == stem(path));
+    match (given, given.iter().find(is_meant)) {
+        (_, Some(path)) | ([path], None) => return Ok(path.clone()),
+        ([], None) => {}
+        (_, None) => {
+            let text = format!(
+                "none of the files is the boot disk {} ({}); give that one alone",
+                disk.key, disk.place
+            );
+            return Err(Exit::Usage(text).into());
+        }
+    }
+    let folder = configuration.parent().unwrap_or(Path::new(""));
+    let names = disk.files.iter().map(Path::new).filter(|file| file.components().count() == 1);
+    let beside = names.filter_map(|file| Some(folder.join(file.file_name()?)));
+    if let Some(path) = beside.into_iter().find(|path| path.exists()) {
+        return Ok(path);
+    }
+    let Disk { key, place, .. } = disk;
+    let configuration = configuration.display();
+    let mut text =
+        format!("the boot disk {key} ({place}) is not beside {configuration}; give its file too");
+    // As in local-lvm:vm-100-disk-0
+    if place.contains(':') {
+        text.push_str(&format!(
+            ". On the machine with Proxmox VE, `pvesm path {place}` shows where it is"
+        ));
+    }
+    Err(Exit::Usage(text).into())
+}
+
+/// Shows what would become of each setting.
+pub(crate) fn show(import: &Import, output: &Output) -> Result<()> {
+    let plan = Plan::of(import)?;
+    output.rows(&plan.machine.settings, COLUMNS)?;
+    plan.expect_whole(import)?;
+    plan.boot_disk.map(drop)
+}
+
+pub(crate) async fn run(session: &Session, import: Import) -> Result<()> {
+    let plan = Plan::of(&import)?;
+    for setting in &plan.machine.settings {
+        let sign = if setting.taken_over { "" } else { "not the same: " };
+        eprintln!("{sign}{}: {}", plain(&setting.key), plain(&setting.becomes));
+    }
+    plan.expect_whole(&import)?;
+    let project = import.project.of(session);
+    let Machine { name, mut spec, .. } = plan.machine;
+    import.spec.put_into(&mut spec)?;
+    expect_free(session, &project, &name).await?;
+    if spec.image.is_empty() {
+        add_image(session, &project, &name, plan.boot_disk?).await?;
+        name.clone_into(&mut spec.image);
+    }
+    let image = spec.image.clone();
+    let created = vm::create(session, name, project, spec, None, import.stopped).await;
+    created.map_err(|error| match error.is::<client::Error>() {
+        true => error.context(format!(
+            "image {image} is in the cluster; add --image {image} to try again without the upload"
+        )),
+        false => error,
+    })
+}
+
+/// Refuses a name that another VM has, before a long upload.
+async fn expect_free(session: &Session, project: &str, name: &str) -> Result<()> {
+    match vm::get(session, project, name).await {
+        Ok(_) => {
+            let text = format!("VM {name} exists already; choose another name with --name");
+            Err(Exit::Usage(text).into())
+        }
+        Err(error) if exit_code(&error) == 4 => Ok(()),
+        Err(error) => Err(error),
+    }
+}
+
+/// Makes an image of a disk. Only the VM's project may use it, since it has all the data of the VM.
+async fn add_image(session: &Session, project: &str, name: &str, disk: Source) -> Result<()> {
+    session.expect_owner(project).await?;
+    image::expect_free(session, project, name).await?;
+    let origin = disk.from.clone();
+    let files = [disk.get(None).await?];
+    let outcome = image::make(session, project.to_owned(), name.to_owned(), &files, origin).await?;
+    session.client.note(outcome.revision);
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests;

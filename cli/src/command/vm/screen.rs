@@ -1,0 +1,245 @@
+//! A guest's screen: at a port of this machine, for any VNC viewer, or as a picture.
+
+use std::{
+    net::{Ipv4Addr, SocketAddr},
+    path::{Path, PathBuf},
+    process::Stdio,
+};
+
+use anyhow::{Context, Result, anyhow};
+use clap::Args;
+use client::v1::{self, consoles_client::ConsolesClient, vms_client::VmsClient};
+use tokio::{
+    io::{AsyncReadExt, AsyncWriteExt},
+    net::{TcpListener, TcpStream},
+    process::{Child, Command},
+    sync::mpsc,
+    task::JoinSet,
+};
+use tokio_stream::wrappers::ReceiverStream;
+use tonic::Streaming;
+
+use super::Project;
+use crate::Session;
+
+/// Viewers that are looked for, the most comfortable first.
+const VIEWERS: [&str; 3] = ["remote-viewer", "vncviewer", "gvncviewer"];
+/// What is typed for no viewer.
+const NONE: &str = "none";
+/// The first port of VNC. Some viewers count from it.
+const FIRST_PORT: i32 = 5_900;
+
+/// Whose screen, and how it is shown.
+#[derive(Clone, Debug, Args)]
+pub struct Screen {
+    /// The name or id of the VM.
+    name: String,
+    #[command(flatten)]
+    project: Project,
+    /// The VNC viewer to start; `none` starts none. Default: the first that is installed of remote-viewer, vncviewer and
+    /// gvncviewer.
+    #[arg(long, value_name = "PROGRAM")]
+    viewer: Option<PathBuf>,
+    /// The port of this machine for the screen. Default: any free one.
+    #[arg(long, default_value_t = 0, hide_default_value = true)]
+    port: u16,
+    /// Save a picture of the screen to this file as PNG, and start no viewer.
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["viewer", "port"])]
+    picture: Option<PathBuf>,
+}
+
+pub(crate) async fn run(session: &Session, screen: Screen) -> Result<()> {
+    let (project, vm) = (screen.project.of(session), screen.name);
+    if let Some(file) = screen.picture {
+        return save(session, project, vm, &file).await;
+    }
+    // Opened before anybody connects: what is refused is told at once.
+    let line = Line::open(session, &project, &vm).await?;
+    let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, screen.port)).await;
+    let listener = listener.with_context(|| format!("cannot use port {}", screen.port))?;
+    let address = listener.local_addr()?;
+    println!("vnc://{address}");
+    let viewer = start(screen.viewer, address)?;
+    serve(session, &project, &vm, line, &listener, viewer).await
+}
+
+async fn save(session: &Session, project: String, vm: String, file: &Path) -> Result<()> {
+    let request = v1::GetPictureRequest { project, vm };
+    let taken = session.client.call(request, async |channel, request| {
+        VmsClient::new(channel)
+            .max_decoding_message_size(client::MESSAGE_BYTES_MAX)
+            .get_picture(request)
+            .await
+    });
+    let picture = taken.await?.png;
+    std::fs::write(file, picture).with_context(|| format!("cannot write {}", file.display()))
+}
+
+/// Starts a viewer. Without one the port is there all the same.
+fn start(wanted: Option<PathBuf>, address: SocketAddr) -> Result<Option<Child>> {
+    let is_wanted = wanted.is_some();
+    let program = match wanted {
+        Some(program) if program.as_os_str() == NONE => None,
+        Some(program) => Some(program),
+        None => installed(&VIEWERS),
+    };
+    let Some(program) = program else {
+        if !is_wanted {
+            eprintln!("No VNC viewer is installed, such as {}.", VIEWERS[0]);
+        }
+        eprintln!("Connect a VNC viewer to this address. Ctrl-C ends the connection.");
+        return Ok(None);
+    };
+    let viewer = Command::new(&program)
+        .arg(argument(&program, address))
+        .stdin(Stdio::null())
+        .stdout(Stdio::null())
+        .kill_on_drop(true)
+        .spawn();
+    viewer.map(Some).with_context(|| format!("cannot start {}", program.display()))
+}
+
+/// The first of these programs that is found in PATH.
+fn installed(programs: &[&str]) -> Option<PathBuf> {
+    let path = std::env::var_os("PATH")?;
+    let directories: Vec<PathBuf> = std::env::split_paths(&path).collect();
+    let found = |program: &&str| directories.iter().any(|it| it.join(program).is_file());
+    programs.iter().find(|program| found(program)).map(PathBuf::from)
+}
+
+/// How a viewer is told where the screen is.
+fn argument(viewer: &Path, address: SocketAddr) -> String {
+    let (ip, port) = (address.ip(), address.port());
+    match viewer.file_name().and_then(|name| name.to_str()) {
+        Some("remote-viewer") => format!("vnc://{address}"),
+        Some("gvncviewer") => format!("{ip}:{}", i32::from(port) - FIRST_PORT),
+        Some(_) | None => format!("{ip}::{port}"),
+    }
+}
+
+/// Connects whoever comes, until the viewer that was started is closed.
+async fn serve(
+    session: &Session,
+    project: &str,
+    vm: &str,
+    first: Line,
+    listener: &TcpListener,
+    mut viewer: Option<Child>,
+) -> Result<()> {
+    let (mut first, mut connections) = (Some(first), JoinSet::new());
+    let (mut has_come, mut is_closed) = (false, false);
+    loop {
+        let closed = async {
+            match &mut viewer {
+                Some(viewer) if !is_closed => drop(viewer.wait().await),
+                Some(_) | None => std::future::pending().await,
+            }
+        };
+        tokio::select! {
+            accepted = listener.accept() => {
+                let (tcp, _) = accepted.context("nobody can connect any more")?;
+                has_come = true;
+                let line = match first.take() {
+                    Some(line) => Ok(line),
+                    None => Line::open(session, project, vm).await,
+                };
+                match line {
+                    Ok(line) => drop(connections.spawn(line.carry(tcp))),
+                    Err(error) => eprintln!("{error:#}"),
+                }
+            }
+            Some(ended) = connections.join_next() => {
+                if let Err(error) = ended? {
+                    eprintln!("{error:#}");
+                }
+            }
+            () = closed => {
+                is_closed = true;
+                if !has_come {
+                    eprintln!("The viewer ended without connecting. Connect another one, or press Ctrl-C.");
+                }
+            }
+        }
+        // A viewer may go on in the background.
+        if is_closed && has_come && connections.is_empty() {
+            return Ok(());
+        }
+    }
+}
+
+/// A connection to a guest's screen.
+struct Line {
+    typed: mpsc::Sender<v1::AttachConsoleRequest>,
+    shown: Streaming<v1::AttachConsoleResponse>,
+}
+
+impl Line {
+    async fn open(session: &Session, project: &str, vm: &str) -> Result<Line> {
+        let (typed, messages) = mpsc::channel(16);
+        let (project, vm) = (project.to_owned(), vm.to_owned());
+        let first = v1::AttachConsoleRequest { project, vm, data: Vec::new() };
+        typed.send(first).await.context("the screen is closed")?;
+        let (channel, request) = session.client.stream(ReceiverStream::new(messages));
+        let shown = ConsolesClient::new(channel).attach_screen(request).await;
+        let shown = shown.map_err(|status| client::Error::Refused(Box::new(status)))?;
+        Ok(Line { typed, shown: shown.into_inner() })
+    }
+
+    /// Carries bytes between the screen and a viewer until one of them ends.
+    async fn carry(self, viewer: TcpStream) -> Result<()> {
+        let Line { typed, mut shown } = self;
+        let (mut from, mut to) = viewer.into_split();
+        let typing = async {
+            loop {
+                let mut data = Vec::with_capacity(16 << 10);
+                // Whoever closes the viewer has nothing to be told.
+                if !from.read_buf(&mut data).await.is_ok_and(|count| count > 0) {
+                    return;
+                }
+                let message = v1::AttachConsoleRequest { data, ..Default::default() };
+                if typed.send(message).await.is_err() {
+                    std::future::pending::<()>().await;
+                }
+            }
+        };
+        let showing = async {
+            loop {
+                match shown.message().await {
+                    Ok(Some(answer)) if to.write_all(&answer.data).await.is_err() => return Ok(()),
+                    Ok(Some(_)) => {}
+                    Ok(None) => return Ok(()),
+                    Err(status) => {
+                        return Err(anyhow!("the screen was closed: {}", status.message()));
+                    }
+                }
+            }
+        };
+        tokio::select! {
+            () = typing => Ok(()),
+            shown = showing => shown,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_viewer_is_told_the_port_in_its_own_way() {
+        let check = |viewer: &str, expected: &str| {
+            let address = SocketAddr::from((Ipv4Addr::LOCALHOST, 40_123));
+            assert_eq!(argument(Path::new(viewer), address), expected);
+        };
+        check("remote-viewer", "vnc://127.0.0.1:40123");
+        check("/usr/bin/vncviewer", "127.0.0.1::40123");
+        check("gvncviewer", "127.0.0.1:34223");
+        check("xtigervncviewer", "127.0.0.1::40123");
+    }
+
+    #[test]
+    fn a_viewer_is_found_where_programs_are() {
+        assert_eq!(installed(&["no-such-viewer", "sh", "ls"]), Some("sh".into()));
+        assert_eq!(installed(&["no-such-viewer"]), None);
+    }
+}

@@ -1,0 +1,339 @@
+//! The commands for VMs.
+
+use clap::{Args, Subcommand};
+
+use super::{Adopt, import::Import, screen::Screen, ssh::Ssh};
+use crate::{
+    Session,
+    command::{snapshot, volume::Destination},
+    confirm::Confirm,
+    metrics,
+    spec::SpecFlags,
+};
+
+/// Which project.
+#[derive(Clone, Debug, Args)]
+pub struct Project {
+    /// The project. Default: the one that the access file is for, or `default`.
+    #[arg(short, long, env = "NOVACRON_PROJECT", value_name = "NAME")]
+    project: Option<String>,
+}
+
+impl Project {
+    /// Its name.
+    pub(crate) fn of(&self, session: &Session) -> String {
+        self.project.as_deref().unwrap_or(session.project()).to_owned()
+    }
+}
+
+/// Which VMs: by name, or by a filter.
+#[derive(Clone, Debug, Args)]
+pub struct Selection {
+    /// Names or ids of VMs.
+    #[arg(value_name = "VM")]
+    pub(super) names: Vec<String>,
+    /// Select all VMs that match a filter, such as `labels.tier=gold AND phase=running`.
+    #[arg(short = 'l', long = "selector", value_name = "FILTER", conflicts_with = "names")]
+    pub(super) selector: Option<String>,
+    #[command(flatten)]
+    pub(super) project: Project,
+}
+
+/// How VMs are migrated.
+#[derive(Clone, Debug, Args)]
+pub struct MigrateFlags {
+    /// The target host. Default: the cluster chooses one for each VM.
+    #[arg(long, value_name = "HOST", default_value = "")]
+    pub(super) to: String,
+    /// The bandwidth limit in MiB/s. 0 takes the limit of the VM's migration policy, if it has one.
+    #[arg(long, value_name = "MIB", default_value_t = 0)]
+    pub(super) bandwidth: u32,
+    /// How long the guest may be paused for the switch, in milliseconds. 0 takes the limit of the VM's migration policy,
+    /// or 300 without one.
+    #[arg(long, value_name = "MS", default_value_t = 0)]
+    pub(super) downtime: u32,
+    /// Do not throttle the guest's CPUs when it writes memory faster than it can be copied.
+    #[arg(long)]
+    pub(super) never_slow_down: bool,
+    /// Migrations with a higher priority start first.
+    #[arg(long, value_name = "0-100", default_value_t = 0)]
+    pub(super) priority: u32,
+}
+
+/// What may be done with VMs.
+#[derive(Clone, Debug, Subcommand)]
+pub enum Verb {
+    /// Create a VM and start it.
+    #[command(
+        after_help = "Examples:\n  novacron vm create web --image tiny --vcpus 2 --memory 1G --label tier=gold\n  novacron vm create web --image debian-12 --rent 0.10/h --dry-run\n  novacron vm create web-copy --from web/before-upgrade"
+    )]
+    Create {
+        /// The name of the VM.
+        name: String,
+        #[command(flatten)]
+        project: Project,
+        #[command(flatten)]
+        spec: Box<SpecFlags>,
+        /// Start with the disks of a snapshot instead of an image. What you do not set is as in the snapshot, except
+        /// for fixed addresses: without --network-config, the clone of such a VM uses DHCP.
+        #[arg(long, value_name = "VM/SNAPSHOT", value_parser = snapshot_of, conflicts_with = "image")]
+        from: Option<(String, String)>,
+        /// Do not start the VM.
+        #[arg(long)]
+        stopped: bool,
+        /// Only show where the VM would run, on what machine and for what price, and why not elsewhere.
+        #[arg(long)]
+        dry_run: bool,
+    },
+    /// Import a VM from Proxmox VE, VMware or VirtualBox, from its configuration and its boot disk.
+    ///
+    /// Shut the VM down there first. What the cluster cannot take over is shown first. Options for the new VM, such as
+    /// --nic, override what the configuration says.
+    #[command(
+        after_help = "Examples:\n  novacron vm import web.ova --dry-run\n  novacron vm import 100.conf vm-100-disk-0.qcow2 --nic bridge:br0"
+    )]
+    Import(Import),
+    /// Adopt a VM that is on a libvirt host already, or at a provider. It keeps running, and nothing is copied.
+    ///
+    /// What the VM will not have in the cluster is shown first, and then needs --yes.
+    #[command(
+        after_help = "Examples:\n  novacron host foreign h1\n  novacron vm adopt h1 web --dry-run\n  novacron vm adopt h1 web\n  novacron vm adopt pve-pve1 web           # a VM in Proxmox VE"
+    )]
+    Adopt(Adopt),
+    /// Show one VM.
+    #[command(
+        visible_alias = "show",
+        after_help = "Example:\n  novacron vm get web -o manifest > web.yaml    # a file for `novacron apply -f`"
+    )]
+    Get {
+        /// The name or id of the VM.
+        name: String,
+        #[command(flatten)]
+        project: Project,
+    },
+    /// List VMs.
+    #[command(visible_alias = "ls")]
+    List {
+        #[command(flatten)]
+        project: Project,
+        /// List the VMs of all projects.
+        #[arg(short = 'A', long)]
+        all_projects: bool,
+        /// A filter, such as `phase=running AND labels.tier=gold AND name:web`.
+        #[arg(short = 'l', long, value_name = "FILTER", default_value = "")]
+        selector: String,
+        /// The field to sort by, such as `name` or `created_at desc`.
+        #[arg(long, value_name = "FIELD", default_value = "")]
+        sort: String,
+        /// Keep running, and show changes as they happen.
+        #[arg(short, long)]
+        watch: bool,
+    },
+    /// Show every field of a VM, and its last operations.
+    Describe {
+        /// The name or id of the VM.
+        name: String,
+        #[command(flatten)]
+        project: Project,
+    },
+    /// Explain placement: for each host, whether the VM would fit there now, and why not.
+    #[command(
+        visible_alias = "why-not",
+        after_help = "Examples:\n  novacron vm why web\n  novacron vm why-not web --host h2"
+    )]
+    Why {
+        /// The name or id of the VM.
+        name: String,
+        #[command(flatten)]
+        project: Project,
+        /// Explain this host only.
+        #[arg(long, value_name = "HOST", default_value = "")]
+        host: String,
+    },
+    /// Print the output of a VM's serial console.
+    Logs {
+        /// The name or id of the VM.
+        name: String,
+        #[command(flatten)]
+        project: Project,
+        /// Keep running, and print new output as it comes.
+        #[arg(short, long)]
+        follow: bool,
+    },
+    /// Attach to the serial console of a VM. Ctrl-] detaches.
+    ///
+    /// Input from a pipe is typed into the console.
+    Console {
+        /// The name or id of the VM.
+        name: String,
+        #[command(flatten)]
+        project: Project,
+    },
+    /// Open the screen of a VM in a VNC viewer, or save a picture of it.
+    ///
+    /// The screen is at a port of this machine until the viewer is closed or Ctrl-C is pressed. Meanwhile everybody on this
+    /// machine can connect to it.
+    #[command(
+        after_help = "Examples:\n  novacron vm screen web\n  novacron vm screen web --picture screen.png"
+    )]
+    Screen(Screen),
+    /// Open an SSH session to a VM, or run a command in it.
+    #[command(
+        after_help = "Examples:\n  novacron vm ssh web -l debian\n  novacron vm ssh web -l debian -- uptime -p"
+    )]
+    Ssh(Ssh),
+    /// Show the CPU time, memory and I/O of a running VM.
+    Usage {
+        /// The name or id of the VM.
+        name: String,
+        #[command(flatten)]
+        project: Project,
+    },
+    /// Show what VMs use now, the busiest first.
+    Top {
+        /// Show the VMs of this project only.
+        #[arg(short, long, env = "NOVACRON_PROJECT", default_value = "", value_name = "NAME")]
+        project: String,
+        #[command(flatten)]
+        top: metrics::Order,
+    },
+    /// Show what a VM used over time, up to 30 days back.
+    #[command(after_help = "Example:\n  novacron vm metrics web --since 7d")]
+    Metrics {
+        /// The name or id of the VM.
+        name: String,
+        #[command(flatten)]
+        project: Project,
+        #[command(flatten)]
+        window: metrics::Window,
+    },
+    /// Change a VM. What you do not set keeps its value.
+    Update {
+        /// The name or id of the VM.
+        name: String,
+        #[command(flatten)]
+        project: Project,
+        #[command(flatten)]
+        spec: Box<SpecFlags>,
+    },
+    /// Start VMs.
+    Start(Selection),
+    /// Shut VMs down.
+    ///
+    /// A guest that does not shut down within the grace period is powered off.
+    Stop {
+        #[command(flatten)]
+        selection: Selection,
+        /// Power the VMs off at once.
+        #[arg(long)]
+        force: bool,
+    },
+    /// Reboot VMs, and apply their pending changes.
+    ///
+    /// A guest that does not shut down within the grace period is powered off.
+    #[command(visible_alias = "restart")]
+    Reboot {
+        #[command(flatten)]
+        selection: Selection,
+        /// Reset the VMs at once. Data that guests have not written to their disks is lost.
+        #[arg(long)]
+        force: bool,
+    },
+    /// Pause VMs. They stay in memory.
+    Pause(Selection),
+    /// Resume paused VMs.
+    Resume(Selection),
+    /// Migrate VMs to other hosts: running ones live, stopped ones with their disks.
+    #[command(after_help = "Example:\n  novacron vm migrate web --to h2 --bandwidth 100")]
+    Migrate {
+        #[command(flatten)]
+        selection: Selection,
+        #[command(flatten)]
+        flags: MigrateFlags,
+    },
+    /// Move the disks of a VM to another pool, while its guest runs too.
+    ///
+    /// All disks that the VM was created with are moved. If you cancel the operation, they stay where they were. Volumes are
+    /// moved with `novacron volume move`.
+    #[command(
+        visible_alias = "move-disk",
+        after_help = "Examples:\n  novacron vm move-disks web --to fast\n  novacron vm move-disks web --to-host"
+    )]
+    MoveDisks {
+        /// The name or id of the VM.
+        name: String,
+        #[command(flatten)]
+        to: Destination,
+        #[command(flatten)]
+        project: Project,
+    },
+    /// Attach a volume to a VM, while its guest runs too.
+    #[command(
+        after_help = "Examples:\n  novacron volume create data --size 20G\n  novacron vm attach web data"
+    )]
+    Attach {
+        /// The name or id of the VM.
+        name: String,
+        /// The name or id of the volume.
+        volume: String,
+        #[command(flatten)]
+        project: Project,
+    },
+    /// Detach a volume from its VM. The volume is kept.
+    ///
+    /// Unmount its file systems in the guest first: a guest does not release a disk that it uses.
+    Detach {
+        /// The name or id of the VM.
+        name: String,
+        /// The name or id of the volume.
+        volume: String,
+        #[command(flatten)]
+        project: Project,
+    },
+    /// Return all disks of a VM to a snapshot.
+    ///
+    /// A running guest is powered off and started again. What the disks had before is kept as a snapshot for a day.
+    #[command(after_help = "Example:\n  novacron vm rollback web before-upgrade")]
+    Rollback(snapshot::Which),
+    /// Delete VMs and their disks. Volumes are kept, unless they were created with `--delete-with-vm`.
+    ///
+    /// On a terminal it lists the snapshots and volumes that are deleted too, and asks. Of adopted VMs, the files are deleted
+    /// that they were adopted with.
+    #[command(
+        visible_alias = "rm",
+        after_help = "Example:\n  novacron vm delete -l labels.tier=test --dry-run"
+    )]
+    Delete {
+        #[command(flatten)]
+        selection: Selection,
+        #[command(flatten)]
+        confirm: Confirm,
+        /// Only show which VMs would be deleted.
+        #[arg(long)]
+        dry_run: bool,
+    },
+}
+
+impl Verb {
+    /// Whether it changes all VMs that are selected.
+    pub(crate) const fn changes_many(&self) -> bool {
+        matches!(
+            self,
+            Verb::Start(_)
+                | Verb::Stop { .. }
+                | Verb::Reboot { .. }
+                | Verb::Pause(_)
+                | Verb::Resume(_)
+                | Verb::Migrate { .. }
+                | Verb::Delete { dry_run: false, .. }
+        )
+    }
+}
+
+/// A snapshot, as in `web/before-upgrade`.
+fn snapshot_of(text: &str) -> Result<(String, String), String> {
+    let parts =
+        text.split_once('/').filter(|(vm, snapshot)| !vm.is_empty() && !snapshot.is_empty());
+    let parts = parts.map(|(vm, snapshot)| (vm.to_owned(), snapshot.to_owned()));
+    parts.ok_or_else(|| "use VM/SNAPSHOT, such as web/before-upgrade".to_owned())
+}

@@ -1,0 +1,233 @@
+//! Volumes.
+
+use anyhow::Result;
+use clap::{Args, Subcommand};
+use client::v1::{self, volumes_client::VolumesClient};
+
+use super::vm::Project;
+use crate::{
+    Session, all_pages, call,
+    confirm::Confirm,
+    output::{Column, at, column, number, wide},
+    spec::parse_mib,
+};
+
+/// What a new volume is to be like.
+#[derive(Args, Clone, Debug)]
+pub struct New {
+    /// The name of the volume.
+    name: String,
+    #[command(flatten)]
+    project: Project,
+    /// The size: MiB, or with a unit as in 20G.
+    #[arg(long, value_name = "MIB", value_parser = parse_mib)]
+    size: u32,
+    /// The pool, a storage that several hosts share. Without one, the volume stays on the host of the first VM that has it.
+    #[arg(long, value_name = "NAME", default_value = "")]
+    pool: String,
+    /// Delete the volume with the VM that has it. Otherwise it is kept.
+    #[arg(long)]
+    delete_with_vm: bool,
+}
+
+/// Where disks are moved to.
+#[derive(Args, Clone, Debug)]
+#[group(required = true, multiple = false)]
+pub struct Destination {
+    /// The pool to move to.
+    #[arg(long, value_name = "POOL")]
+    to: Option<String>,
+    /// Move from a pool to the host of the VM.
+    #[arg(long)]
+    to_host: bool,
+}
+
+impl Destination {
+    /// The pool as the API wants it, and the place for people.
+    pub(crate) fn told(self) -> (String, String) {
+        let place = self.to.as_ref().map_or("its host".to_owned(), |pool| format!("pool {pool}"));
+        (self.to.unwrap_or_default(), place)
+    }
+}
+
+/// What may be done with volumes.
+#[derive(Clone, Debug, Subcommand)]
+pub enum Verb {
+    /// Create an empty volume.
+    #[command(
+        after_help = "Examples:\n  novacron volume create data --size 20G\n  novacron vm attach web data"
+    )]
+    Create(New),
+    /// Show one volume.
+    #[command(visible_alias = "show")]
+    Get {
+        /// The name or id of the volume.
+        name: String,
+        #[command(flatten)]
+        project: Project,
+    },
+    /// List volumes.
+    #[command(visible_alias = "ls")]
+    List {
+        #[command(flatten)]
+        project: Project,
+        /// List the volumes of all projects.
+        #[arg(short = 'A', long)]
+        all_projects: bool,
+        /// A filter, such as `state=available AND pool=fast`.
+        #[arg(short = 'l', long, value_name = "FILTER", default_value = "")]
+        selector: String,
+    },
+    /// Grow a volume, while a guest uses it too.
+    ///
+    /// The guest sees the new size at once; grow its partition and file system afterwards.
+    #[command(after_help = "Example:\n  novacron volume resize data 40G")]
+    Resize {
+        /// The name or id of the volume.
+        name: String,
+        /// The new size: MiB, or with a unit as in 40G.
+        #[arg(value_parser = parse_mib)]
+        size: u32,
+        #[command(flatten)]
+        project: Project,
+    },
+    /// Move a volume to another pool, while a guest uses it too.
+    ///
+    /// If you cancel the operation, the volume stays where it was.
+    #[command(after_help = "Example:\n  novacron volume move data --to fast")]
+    Move {
+        /// The name or id of the volume.
+        name: String,
+        #[command(flatten)]
+        to: Destination,
+        #[command(flatten)]
+        project: Project,
+    },
+    /// Delete a volume that no VM has, with all data on it.
+    #[command(visible_alias = "rm")]
+    Delete {
+        /// The name or id of the volume.
+        name: String,
+        #[command(flatten)]
+        project: Project,
+        #[command(flatten)]
+        confirm: Confirm,
+    },
+}
+
+const COLUMNS: &[Column] = &[
+    column("NAME", |row| at(row, "name")),
+    wide("PROJECT", |row| at(row, "project")),
+    column("STATE", |row| at(row, "state")),
+    column("SIZE", |row| format!("{} MiB", number(row, "sizeMib"))),
+    column("VM", |row| at(row, "vm")),
+    column("HOST", |row| at(row, "host")),
+    column("POOL", |row| at(row, "pool")),
+    wide("DELETED WITH VM", |row| {
+        if row["deleteWithVm"] == true { "yes" } else { "no" }.to_owned()
+    }),
+    wide("CREATED", |row| at(row, "createdAt")),
+    wide("ID", |row| at(row, "id")),
+];
+
+pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
+    match verb {
+        Verb::Create(New { name, project, size, pool, delete_with_vm }) => {
+            let request = v1::CreateVolumeRequest {
+                mutation: session.client.mutation().await?,
+                project: project.of(session),
+                name: name.clone(),
+                size_mib: size,
+                pool,
+                delete_with_vm,
+            };
+            let outcome = call!(session, VolumesClient<_>, create_volume, request).await?;
+            session.settle(&format!("volume {name} created"), Some(outcome)).await
+        }
+        Verb::Get { name, project } => {
+            let request = v1::GetVolumeRequest {
+                project: project.of(session),
+                volume: name,
+                freshness: None,
+            };
+            let volume = call!(session, VolumesClient<_>, get_volume, request).await?;
+            session.output.row(&volume, COLUMNS)
+        }
+        Verb::List { project, all_projects, selector } => {
+            let project = if all_projects { "-".to_owned() } else { project.of(session) };
+            let page = v1::Page { filter: selector, page_size: 1000, ..Default::default() };
+            let request = v1::ListVolumesRequest { project, page: Some(page), freshness: None };
+            let (volumes, _) =
+                all_pages!(session, VolumesClient<_>, list_volumes, request, volumes);
+            session.output.rows(&volumes, COLUMNS)
+        }
+        Verb::Resize { name, size, project } => {
+            let request = v1::UpdateVolumeRequest {
+                mutation: session.client.mutation().await?,
+                project: project.of(session),
+                volume: name.clone(),
+                size_mib: Some(size),
+                delete_with_vm: None,
+                etag: 0,
+            };
+            let outcome = call!(session, VolumesClient<_>, update_volume, request).await?;
+            session.settle(&format!("volume {name} resized"), Some(outcome)).await
+        }
+        Verb::Move { name, to, project } => {
+            let (pool, place) = to.told();
+            let request = v1::MoveVolumeRequest {
+                mutation: session.client.mutation().await?,
+                project: project.of(session),
+                volume: name.clone(),
+                pool,
+            };
+            let outcome = call!(session, VolumesClient<_>, move_volume, request).await?;
+            session.settle(&format!("volume {name} moved to {place}"), Some(outcome)).await
+        }
+        Verb::Delete { name, project, confirm } => {
+            let of = project.of(session);
+            confirm
+                .ask(&format!("Delete volume {name} of project {of} with all its data?"))
+                .await?;
+            let request = v1::DeleteVolumeRequest {
+                mutation: session.client.mutation().await?,
+                project: project.of(session),
+                volume: name.clone(),
+                etag: 0,
+            };
+            let outcome = call!(session, VolumesClient<_>, delete_volume, request).await?;
+            session.settle(&format!("volume {name} deleted"), Some(outcome)).await
+        }
+    }
+}
+
+/// Gives a volume to a VM.
+pub(crate) async fn attach(
+    session: &Session,
+    project: String,
+    vm: String,
+    volume: String,
+) -> Result<()> {
+    let done = format!("volume {volume} attached");
+    let mutation = session.client.mutation().await?;
+    let request = v1::AttachVolumeRequest { mutation, project, volume, vm };
+    let outcome = call!(session, VolumesClient<_>, attach_volume, request).await?;
+    session.settle(&done, Some(outcome)).await
+}
+
+/// Takes a volume back from the VM that has it.
+pub(crate) async fn detach(session: &Session, project: String, volume: String) -> Result<()> {
+    let done = format!("volume {volume} detached");
+    let mutation = session.client.mutation().await?;
+    let request = v1::DetachVolumeRequest { mutation, project, volume };
+    let outcome = call!(session, VolumesClient<_>, detach_volume, request).await?;
+    session.settle(&done, Some(outcome)).await
+}
+
+/// Returns all volumes of a project.
+pub(crate) async fn all(session: &Session, project: &str) -> Result<Vec<v1::Volume>> {
+    let page = Some(v1::Page { page_size: 1000, ..Default::default() });
+    let request = v1::ListVolumesRequest { project: project.to_owned(), page, freshness: None };
+    let (volumes, _) = all_pages!(session, VolumesClient<_>, list_volumes, request, volumes);
+    Ok(volumes)
+}

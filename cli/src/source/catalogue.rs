@@ -1,0 +1,216 @@
+//! Images by well-known name: where distributions publish them, and where they publish their sums.
+
+use std::path::Path;
+
+use anyhow::{Context, Result, anyhow, bail};
+use clap::Args;
+use serde::Deserialize;
+use serde_json::json;
+
+use super::{
+    Local, Source,
+    checksum::{Sum, WrongSum, last_step},
+    download::{self, may_change_on_the_way},
+    is_address,
+};
+use crate::{
+    exit::Exit,
+    output::{Column, Output, at, column, wide},
+};
+
+/// The images; the file says what its fields mean.
+const CATALOGUE: &str = include_str!("catalogue.toml");
+/// Names that are proposed to who gives one that is not known.
+const PROPOSALS: usize = 3;
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Catalogue {
+    image: Vec<Published>,
+}
+
+/// An image that a distribution publishes.
+#[derive(Clone, Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct Published {
+    name: String,
+    #[serde(default)]
+    codename: String,
+    base: String,
+    file: String,
+    sums: String,
+    #[serde(default)]
+    user: String,
+}
+
+/// Servers that are asked instead of the distributions' own.
+#[derive(Args, Clone, Debug, Default)]
+pub struct Mirrors {
+    /// Download well-known images from this mirror. It has the same folders as the distribution's server; `image
+    /// catalogue` shows them. DISTRIBUTION=URL sets the mirror of one distribution; separate several with commas.
+    #[arg(
+        long = "mirror",
+        env = "NOVACRON_IMAGE_MIRROR",
+        value_name = "[DISTRIBUTION=]URL",
+        value_delimiter = ','
+    )]
+    mirrors: Vec<String>,
+}
+
+const COLUMNS: &[Column] = &[
+    column("NAME", |row| at(row, "name")),
+    column("USER", |row| at(row, "user")),
+    column("URL", |row| at(row, "url")),
+    wide("CHECKSUMS", |row| at(row, "checksums")),
+];
+
+/// Shows all well-known images. This needs no cluster.
+pub(crate) fn show(output: &Output, mirrors: &Mirrors) -> Result<()> {
+    let row = |image: &Published| {
+        json!({
+            "name": image.name, "user": image.user, "url": image.url(), "checksums": image.sums_url(),
+        })
+    };
+    output.rows(&all(mirrors)?.iter().map(row).collect::<Vec<_>>(), COLUMNS)
+}
+
+/// All well-known images, each with the server that is to be asked for it.
+fn all(mirrors: &Mirrors) -> Result<Vec<Published>> {
+    let catalogue: Catalogue =
+        toml::from_str(CATALOGUE).context("cannot read the image catalogue")?;
+    let mut images = catalogue.image;
+    for mirror in mirrors.mirrors.iter().map(|mirror| mirror.trim()) {
+        let (distribution, url) = match mirror.split_once('=') {
+            Some((distribution, url)) if !distribution.contains('/') => {
+                (Some(distribution.trim()), url.trim())
+            }
+            Some(_) | None => (None, mirror),
+        };
+        if mirror.is_empty() {
+            continue;
+        }
+        if !is_address(url) {
+            bail!("--mirror: {mirror:?} has no URL; give one such as debian=https://HOST/FOLDER");
+        }
+        let mut known = false;
+        for image in &mut images {
+            if distribution.is_none_or(|name| name.eq_ignore_ascii_case(image.distribution())) {
+                url.trim_end_matches('/').clone_into(&mut image.base);
+                known = true;
+            }
+        }
+        if !known {
+            bail!(
+                "--mirror: there is no distribution {:?}; `novacron image catalogue` shows all",
+                distribution.unwrap_or_default()
+            );
+        }
+    }
+    Ok(images)
+}
+
+/// The image that is meant by a name such as `debian:13`, `Debian 13`, `debian/trixie` or `debian`.
+///
+/// # Errors
+/// When there is none, with the names that are most like it.
+pub(crate) fn find(name: &str, mirrors: &Mirrors) -> Result<Published> {
+    let images = all(mirrors)?;
+    let asked = name.to_lowercase();
+    let is_end = |letter: char| !letter.is_ascii_alphanumeric() && letter != '.';
+    let mut words = asked.split(is_end).filter(|word| !word.is_empty());
+    let distribution = words.next().unwrap_or_default();
+    let words: Vec<&str> = words.collect();
+    let is_meant = |image: &&Published| {
+        let version = image.name.split(':').nth(1).unwrap_or_default();
+        image.distribution() == distribution
+            && words.iter().all(|word| *word == version || *word == image.codename)
+    };
+    if let Some(image) = images.iter().find(is_meant) {
+        return Ok(image.clone());
+    }
+    if is_address(name) || Path::new(name).exists() {
+        bail!("--from takes a well-known name, such as debian:13; give {name} with --disk");
+    }
+    let likeness = |image: &Published| {
+        let like = |word: &str| strsim::jaro_winkler(&asked, word);
+        like(&image.name).max(like(&image.codename))
+    };
+    let mut nearest: Vec<&Published> = images.iter().collect();
+    nearest.sort_by(|one, other| likeness(other).total_cmp(&likeness(one)));
+    let names: Vec<&str> =
+        nearest.iter().take(PROPOSALS).map(|image| image.name.as_str()).collect();
+    let names = names.join(", ");
+    Err(Exit::NotFound(format!(
+        "--from: there is no well-known image {name:?}; the nearest are {names}; `novacron image catalogue` shows all"
+    ))
+    .into())
+}
+
+impl Published {
+    fn distribution(&self) -> &str {
+        self.name.split(':').next().unwrap_or_default()
+    }
+
+    /// The image's default name in a cluster.
+    pub(crate) fn default_name(&self) -> String {
+        self.name.replace([':', '.'], "-")
+    }
+
+    pub(crate) fn url(&self) -> String {
+        format!("{}/{}", self.base, self.file)
+    }
+
+    fn sums_url(&self) -> String {
+        let folder = self.file.trim_end_matches(last_step(&self.file));
+        format!("{}/{folder}{}", self.base, self.sums)
+    }
+
+    /// Brings the disk here and proves it with the sum that is given, or else with the one that is published. It comes
+    /// with its origin: its name, its address and its sum.
+    pub(crate) async fn get(&self, given: Option<Sum>) -> Result<(Local, String)> {
+        if given.is_none() && may_change_on_the_way(&self.base) {
+            bail!(
+                "--mirror: {} works without TLS, so the image and its checksum could be forged: use https, or give the \
+                 checksum with --checksum",
+                self.base
+            );
+        }
+        let mut is_first = given.is_none();
+        loop {
+            let sum = match &given {
+                Some(sum) => sum.clone(),
+                None => self.published_sum().await?,
+            };
+            let source = Source::new(None, self.url());
+            match source.get(Some(sum.clone())).await {
+                // A new build may have been published between the sum and the disk.
+                Err(error) if is_first && error.is::<WrongSum>() => is_first = false,
+                Err(error) if given.is_none() && error.is::<WrongSum>() => {
+                    return Err(error.context(format!(
+                        "{} does not match {}; if a new build is being published, try again later",
+                        self.name,
+                        self.sums_url()
+                    )));
+                }
+                got => return Ok((got?, format!("{} {} {sum}", self.name, self.url()))),
+            }
+        }
+    }
+
+    async fn published_sum(&self) -> Result<Sum> {
+        let url = self.sums_url();
+        let text = download::text(&url).await;
+        let sum = text.and_then(|text| {
+            Sum::pick(&text, last_step(&self.file)).map_err(|why| anyhow!("{url} {why}"))
+        });
+        sum.with_context(|| {
+            format!(
+                "{} has no published checksum; give one with --checksum, or use another --mirror",
+                self.name
+            )
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests;

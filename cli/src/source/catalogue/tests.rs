@@ -1,0 +1,204 @@
+use std::{
+    collections::{HashMap, VecDeque},
+    io::{Read, Write},
+    net::TcpListener,
+};
+
+use sha2::Digest;
+
+use super::*;
+
+const FOLDER: &str = "/trixie/latest";
+
+fn mirrors(mirrors: &[&str]) -> Mirrors {
+    Mirrors { mirrors: mirrors.iter().map(|mirror| (*mirror).to_owned()).collect() }
+}
+
+/// A qcow2 disk; each build has other bytes.
+fn disk(build: u8) -> Vec<u8> {
+    let mut disk = vec![0; 512];
+    disk[..8].copy_from_slice(b"QFI\xfb\0\0\0\x03");
+    disk[24..32].copy_from_slice(&(48_u64 << 20).to_be_bytes());
+    disk[500] = build;
+    disk
+}
+
+fn sha512(content: &[u8]) -> String {
+    sha2::Sha512::digest(content).iter().map(|byte| format!("{byte:02x}")).collect()
+}
+
+/// Debian's SHA512SUMS of a build.
+fn sums(build: u8) -> Vec<u8> {
+    let (other, right) = ("0".repeat(128), sha512(&disk(build)));
+    let name = "debian-13-generic-amd64";
+    format!("{other}  {name}.raw\n{right}  {name}.qcow2\n").into_bytes()
+}
+
+/// A server on this machine. It answers each path with its contents, one after the other, and stays with the last. To a
+/// content that is an address it redirects.
+fn serve(contents: Vec<(String, Vec<Vec<u8>>)>) -> String {
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let address = listener.local_addr().unwrap();
+    let mut contents: HashMap<String, VecDeque<Vec<u8>>> =
+        contents.into_iter().map(|(path, contents)| (path, contents.into())).collect();
+    std::thread::spawn(move || {
+        for mut stream in listener.incoming().flatten() {
+            let mut request = [0; 4_096];
+            let count = stream.read(&mut request).unwrap_or(0);
+            let request = String::from_utf8_lossy(&request[..count]).into_owned();
+            let path = request.split(' ').nth(1).unwrap_or_default();
+            let content = contents.get_mut(path).and_then(|contents| match contents.len() {
+                0 | 1 => contents.front().cloned(),
+                _ => contents.pop_front(),
+            });
+            let status = if content.is_some() { "200 OK" } else { "404 Not Found" };
+            let content = content.unwrap_or_default();
+            let status = match content.strip_prefix(b"http://") {
+                Some(to) => {
+                    format!("302 Found\r\nlocation: http://{}", String::from_utf8_lossy(to))
+                }
+                None => status.to_owned(),
+            };
+            let head = format!(
+                "HTTP/1.1 {status}\r\ncontent-length: {}\r\nconnection: close\r\n\r\n",
+                content.len()
+            );
+            let _ = stream.write_all(head.as_bytes()).and_then(|()| stream.write_all(&content));
+        }
+    });
+    format!("http://{address}")
+}
+
+#[tokio::test]
+async fn a_disk_is_the_one_that_was_published() {
+    let page = b"<!doctype html><title>Log in</title>".to_vec();
+    let (page_sum, old, new) = (sha512(&page), sha512(&disk(1)), sha512(&disk(2)));
+    let (old, new) = (old.as_str(), new.as_str());
+    // Lists of sums, disks, the sum that is given, and the build that comes or what is complained of.
+    type Row<'a> = (Vec<Vec<u8>>, Vec<Vec<u8>>, Option<&'a str>, Result<u8, Vec<&'a str>>);
+    let table: Vec<Row<'_>> = vec![
+        (vec![sums(1)], vec![disk(1)], None, Ok(1)),
+        // A new build is published between the sum and the disk.
+        (vec![sums(1), sums(2)], vec![disk(2)], None, Ok(2)),
+        (vec![sums(2)], vec![disk(1), disk(2)], None, Ok(2)),
+        (vec![sums(2)], vec![disk(1)], None, Err(vec![old, new, "SHA512SUMS", "try again later"])),
+        (vec![], vec![disk(1)], None, Err(vec!["no published checksum", "404", "--checksum"])),
+        (vec![page.clone()], vec![disk(1)], None, Err(vec!["SHA512SUMS has no checksum in it"])),
+        (vec![sums(1)], vec![], None, Err(vec!["qcow2", "404"])),
+        // Sums that somebody could forge are not asked for.
+        (vec![b"http://mirror.invalid/a".to_vec()], vec![disk(1)], None, Err(vec!["without TLS"])),
+        // What is given needs no list, and is never read anew.
+        (vec![], vec![disk(1)], Some(old), Ok(1)),
+        (vec![sums(1)], vec![disk(1), disk(2)], Some(new), Err(vec![old, new])),
+        (vec![], vec![page.clone()], Some(&page_sum), Err(vec!["is a web page"])),
+    ];
+    for (number, (lists, disks, given, expected)) in table.into_iter().enumerate() {
+        let server = serve(vec![
+            (format!("{FOLDER}/SHA512SUMS"), lists),
+            (format!("{FOLDER}/debian-13-generic-amd64.qcow2"), disks),
+        ]);
+        let image = find("debian:13", &mirrors(&[&server])).unwrap();
+        let given = given.map(|sum| Sum::pick(sum, "").unwrap());
+        match (image.get(given).await, expected) {
+            (Ok((local, origin)), Ok(build)) => {
+                let url = format!("{server}{FOLDER}/debian-13-generic-amd64.qcow2");
+                let sum = sha512(&disk(build));
+                assert_eq!(origin, format!("debian:13 {url} sha512:{sum}"), "row {number}");
+                assert_eq!(std::fs::read(&local.upload.path).unwrap(), disk(build));
+            }
+            (Err(error), Err(words)) => {
+                let said = format!("{error:#}");
+                assert!(words.iter().all(|word| said.contains(word)), "row {number}: {said}");
+            }
+            (got, _) => panic!("row {number}: {:?}", got.map(|(_, origin)| origin)),
+        }
+    }
+}
+
+#[test]
+fn names_are_found_as_people_write_them() {
+    let table = [
+        ("debian:13", Ok("debian:13")),
+        ("Debian 12", Ok("debian:12")),
+        ("debian/bookworm", Ok("debian:12")),
+        ("debian", Ok("debian:13")),
+        ("ubuntu-24.04", Ok("ubuntu:24.04")),
+        ("opensuse/leap/16.0", Ok("opensuse:16.0")),
+        ("arch:latest", Ok("arch")),
+        ("debain:13", Err("debian:13")),
+        ("debian:14", Err("debian:1")),
+        ("rockylinux:9", Err("rocky:9")),
+        ("noble", Err("ubuntu:24.04")),
+        ("", Err("image catalogue")),
+        ("https://host/debian.qcow2", Err("with --disk")),
+        ("Cargo.toml", Err("with --disk")),
+    ];
+    for (name, expected) in table {
+        match (find(name, &Mirrors::default()), expected) {
+            (Ok(found), Ok(expected)) => assert_eq!(found.name, expected, "{name}"),
+            (Err(error), Err(word)) => assert!(error.to_string().contains(word), "{name}: {error}"),
+            (found, _) => panic!("{name}: {found:?}"),
+        }
+    }
+}
+
+#[test]
+fn mirrors_stand_in_for_servers() {
+    let own = "https://cloud.debian.org/images/cloud";
+    let table: &[(&[&str], Result<&str, &str>)] = &[
+        (&[], Ok(own)),
+        (&[""], Ok(own)),
+        (&["https://mirror/cloud/"], Ok("https://mirror/cloud")),
+        (&["debian=https://mirror/cloud"], Ok("https://mirror/cloud")),
+        (&[" Debian = http://mirror/a=b "], Ok("http://mirror/a=b")),
+        (&["ubuntu=https://mirror/ubuntu"], Ok(own)),
+        (&["ubuntu=https://mirror/ubuntu", "debian=https://other"], Ok("https://other")),
+        (&["debain=https://mirror"], Err("no distribution \"debain\"")),
+        (&["debian=mirror/cloud"], Err("has no URL")),
+    ];
+    for (given, expected) in table {
+        match (find("debian:13", &mirrors(given)), expected) {
+            (Ok(found), Ok(expected)) => assert_eq!(found.base, *expected, "{given:?}"),
+            (Err(error), Err(word)) => assert!(error.to_string().contains(word), "{error}"),
+            (found, _) => panic!("{given:?}: {found:?}"),
+        }
+    }
+}
+
+#[tokio::test]
+async fn a_mirror_without_tls_proves_nothing() {
+    let table = [
+        ("https://mirror", false),
+        ("http://mirror", true),
+        ("http://10.0.0.1:80", true),
+        ("http://127.0.0.1.example.org", true),
+        ("http://127.0.0.1:8080", false),
+        ("http://[::1]:8080", false),
+        ("http://localhost", false),
+    ];
+    for (url, expected) in table {
+        assert_eq!(may_change_on_the_way(url), expected, "{url}");
+    }
+    // Nothing is asked for.
+    let image = find("debian:13", &mirrors(&["http://mirror.invalid"])).unwrap();
+    let refused = image.get(None).await.map(|(_, origin)| origin).unwrap_err();
+    assert!(refused.to_string().contains("without TLS"), "{refused}");
+}
+
+#[test]
+fn the_catalogue_is_sound_and_documented() {
+    let written = include_str!("../../../../docs/images.md");
+    let images = all(&Mirrors::default()).unwrap();
+    let mut page = "| name | SSH user | URL |\n|---|---|---|\n".to_owned();
+    for image in &images {
+        let user = if image.user.is_empty() { "-".to_owned() } else { format!("`{}`", image.user) };
+        page.push_str(&format!("| `{}` | {user} | {} |\n", image.name, image.url()));
+        assert!(domain::name::Name::new(&image.default_name()).is_ok(), "{image:?}");
+        assert!(image.url().starts_with("https://"), "{image:?}");
+        let server = format!("| `{}` | {} |\n", image.distribution(), image.base);
+        assert!(written.contains(&server), "docs/images.md needs this line: {server}");
+        assert!(!image.sums_url()[8..].contains("//"), "{image:?}");
+        assert_eq!(images.iter().filter(|other| other.name == image.name).count(), 1, "{image:?}");
+    }
+    assert!(written.contains(&page), "docs/images.md needs this table:\n{page}");
+}

@@ -1,0 +1,114 @@
+//! Packed disks, unpacked on their way into the cluster.
+
+use std::{
+    fs::File,
+    io::{self, BufReader, Read, Seek, SeekFrom, Write},
+};
+
+use domain::image::content::Packing;
+use liblzma::{
+    bufread::XzDecoder,
+    stream::{CONCATENATED, Stream},
+};
+
+use super::checksum::Hashers;
+
+/// Memory that a packed file may ask for, bytes: `xz -9` asks for 65 MiB.
+const MEMORY_BYTES_MAX: u64 = 512 << 20;
+const PIECE_BYTES: usize = 1 << 20;
+
+fn reader(packing: Packing, file: impl Read + 'static) -> io::Result<Box<dyn Read>> {
+    let file = BufReader::with_capacity(PIECE_BYTES, file);
+    Ok(match packing {
+        Packing::Gzip => Box::new(flate2::bufread::MultiGzDecoder::new(file)),
+        Packing::Xz => {
+            let stream = Stream::new_stream_decoder(MEMORY_BYTES_MAX, CONCATENATED)?;
+            Box::new(XzDecoder::new_stream(file, stream))
+        }
+        // It takes windows of up to 128 MiB by itself.
+        Packing::Zstd => Box::new(zstd::Decoder::with_buffer(file)?),
+    })
+}
+
+/// Unpacks a file into another one. What is zero in it takes no space there: most of a raw disk is. `advance` hears how
+/// many bytes more have come, and an error of it ends the work.
+///
+/// # Errors
+/// When it cannot be unpacked, or there is no room for it.
+pub(crate) fn unpack(
+    packing: Packing,
+    from: impl Read + 'static,
+    to: &mut File,
+    advance: impl Fn(u64) -> io::Result<()>,
+) -> io::Result<Hashers> {
+    let mut reader = reader(packing, from)?;
+    let (mut hashers, mut piece) = (Hashers::default(), vec![0; PIECE_BYTES]);
+    loop {
+        let count = match reader.read(&mut piece) {
+            Ok(0) => break,
+            Ok(count) => count,
+            Err(error) if error.kind() == io::ErrorKind::Interrupted => continue,
+            Err(error) => return Err(error),
+        };
+        let piece = &piece[..count];
+        hashers.update(piece);
+        if piece.iter().all(|byte| *byte == 0) {
+            to.seek(SeekFrom::Start(hashers.size_bytes))?;
+        } else {
+            to.write_all(piece)?;
+        }
+        advance(count as u64)?;
+    }
+    to.set_len(hashers.size_bytes)?;
+    Ok(hashers)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn what_was_packed_comes_out_again() {
+        let mut disk = vec![0; 3 << 20];
+        disk[5..9].copy_from_slice(b"boot");
+        disk[2 << 20] = 7;
+        let gzip = {
+            let mut packer = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::fast());
+            packer.write_all(&disk).unwrap();
+            packer.finish().unwrap()
+        };
+        let xz = {
+            let mut packer = liblzma::write::XzEncoder::new(Vec::new(), 1);
+            packer.write_all(&disk).unwrap();
+            packer.finish().unwrap()
+        };
+        let zstd = zstd::encode_all(disk.as_slice(), 1).unwrap();
+        let table = [
+            (Packing::Gzip, gzip.clone(), true),
+            (Packing::Xz, xz.clone(), true),
+            (Packing::Zstd, zstd.clone(), true),
+            (Packing::Gzip, gzip[..gzip.len() - 9].to_vec(), false),
+            (Packing::Xz, xz[..xz.len() - 9].to_vec(), false),
+            (Packing::Zstd, zstd[..zstd.len() - 9].to_vec(), false),
+            (Packing::Xz, gzip, false),
+        ];
+        for (packing, packed, good) in table {
+            let (mut from, mut to) = (tempfile::tempfile().unwrap(), tempfile::tempfile().unwrap());
+            from.write_all(&packed).unwrap();
+            from.rewind().unwrap();
+            let unpacked = unpack(packing, from, &mut to, |_| Ok(()));
+            assert_eq!(unpacked.is_ok(), good, "{packing:?}");
+            if good {
+                let mut found = Vec::new();
+                to.rewind().unwrap();
+                to.read_to_end(&mut found).unwrap();
+                assert!(found == disk, "{packing:?}");
+            }
+            let from = tempfile::tempfile().unwrap();
+            (&from).write_all(&packed).unwrap();
+            (&from).rewind().unwrap();
+            let given_up = unpack(packing, from, &mut to, |_| Err(io::Error::other("enough")));
+            assert!(given_up.is_err(), "{packing:?}");
+        }
+    }
+}

@@ -1,0 +1,28 @@
+//! The handlers of the API: one file for each resource, which implements its gRPC service.
+
+mod alerts;
+mod changes;
+mod clusters;
+mod credentials;
+mod events;
+mod hosts;
+mod images;
+mod issuers;
+mod locks;
+mod members;
+mod migration_policies;
+mod monitoring;
+mod operations;
+mod pools;
+mod projects;
+mod providers;
+mod searches;
+mod secrets;
+mod sessions;
+mod settings;
+mod snapshots;
+mod tokens;
+mod vms;
+mod volumes;
+
+pub(super) use images::Pieces;

@@ -1,0 +1,124 @@
+//! Alerts, the rules that they come from, and silences.
+
+use domain::{
+    alert::{Alert, AlertCommand},
+    envelope::Command,
+    table::Resource,
+};
+use proto::{convert, v1, v1::alerts_server::Alerts};
+use tonic::{Request, Response};
+
+use crate::api::{
+    Api, Reply,
+    change::not_found,
+    errors,
+    list::{Lazy, page},
+};
+
+#[tonic::async_trait]
+impl Alerts for Api {
+    async fn list_alerts(
+        &self,
+        request: Request<v1::ListAlertsRequest>,
+    ) -> Reply<v1::ListAlertsResponse> {
+        let message = request.into_inner();
+        let view = self.view(message.freshness.as_ref()).await?;
+        let key = |row: &Alert| {
+            let project = row.project.as_ref().map(ToString::to_string);
+            let project = project.unwrap_or_default();
+            // Of one that was removed and made again both may be there.
+            format!("{}/{}/{project}/{}/{:?}", row.rule, row.of.noun(), row.name, row.of)
+        };
+        let mut rows: Vec<_> = view.alerts().map(|row| (key(row), row)).collect();
+        rows.sort_by(|one, other| one.0.cmp(&other.0));
+        let rows = rows.into_iter().map(|(key, row)| Lazy::new(key, || view.show_alert(row)));
+        let (alerts, next_page_token) = page(message.page, "novacron.v1.Alert", "", rows)?;
+        let revision = view.revision();
+        Ok(Response::new(v1::ListAlertsResponse { alerts, next_page_token, revision }))
+    }
+
+    async fn acknowledge_alert(&self, request: Request<v1::AcknowledgeAlertRequest>) -> Reply {
+        let rule = convert::name("rule", &request.get_ref().rule).map_err(errors::rejected)?;
+        self.change(request, |message, seen, _| {
+            let alert = seen.alert(&rule, &seen.project(&message.project)?, &message.name)?.key();
+            Ok(Command::Alert(AlertCommand::Acknowledge { alert }))
+        })
+        .await
+    }
+
+    async fn set_alert_rule(&self, request: Request<v1::SetAlertRuleRequest>) -> Reply {
+        let message = request.get_ref();
+        let missing = || convert::invalid("rule", "is missing; say what it is to be like");
+        let rule = message.rule.clone().ok_or_else(|| errors::rejected(missing()))?;
+        let command = convert::alert::read_rule(&message.alert_rule, rule);
+        let command = Command::Alert(command.map_err(errors::rejected)?);
+        self.change(request, |_, _, _| Ok(command.clone())).await
+    }
+
+    async fn get_alert_rule(
+        &self,
+        request: Request<v1::GetAlertRuleRequest>,
+    ) -> Reply<v1::AlertRule> {
+        let message = request.into_inner();
+        let named = &message.alert_rule;
+        let name = convert::name("alert_rule", named).map_err(errors::rejected)?;
+        let view = self.view(message.freshness.as_ref()).await?;
+        let rule = view.whole()?.alert_rules.get(&name);
+        let rule = rule.ok_or_else(|| errors::rejected(not_found("alert rule", named)))?;
+        Ok(Response::new(convert::alert::rule(rule)))
+    }
+
+    async fn list_alert_rules(
+        &self,
+        request: Request<v1::ListAlertRulesRequest>,
+    ) -> Reply<v1::ListAlertRulesResponse> {
+        let message = request.into_inner();
+        let view = self.view(message.freshness.as_ref()).await?;
+        let rows = view.whole()?.alert_rules.values();
+        let rows = rows.map(|row| Lazy::new(&row.name, || convert::alert::rule(row)));
+        let (alert_rules, next_page_token) = page(message.page, "novacron.v1.AlertRule", "", rows)?;
+        let revision = view.revision();
+        Ok(Response::new(v1::ListAlertRulesResponse { alert_rules, next_page_token, revision }))
+    }
+
+    async fn delete_alert_rule(&self, request: Request<v1::DeleteAlertRuleRequest>) -> Reply {
+        let rule =
+            convert::name("alert_rule", &request.get_ref().alert_rule).map_err(errors::rejected)?;
+        self.change(request, |_, _, _| {
+            Ok(Command::Alert(AlertCommand::DeleteRule { rule: rule.clone() }))
+        })
+        .await
+    }
+
+    async fn set_silence(&self, request: Request<v1::SetSilenceRequest>) -> Reply {
+        let message = request.get_ref();
+        let missing = || convert::invalid("what", "is missing; say what it is to be like");
+        let what = message.what.clone().ok_or_else(|| errors::rejected(missing()))?;
+        let command = convert::alert::read_silence(&message.silence, what);
+        let command = Command::Alert(command.map_err(errors::rejected)?);
+        self.change(request, |_, _, _| Ok(command.clone())).await
+    }
+
+    async fn list_silences(
+        &self,
+        request: Request<v1::ListSilencesRequest>,
+    ) -> Reply<v1::ListSilencesResponse> {
+        let message = request.into_inner();
+        let view = self.view(message.freshness.as_ref()).await?;
+        let state = view.whole()?;
+        let rows = state.silences.values();
+        let rows = rows.map(|row| Lazy::new(&row.name, || convert::alert::silence(state, row)));
+        let (silences, next_page_token) = page(message.page, "novacron.v1.Silence", "", rows)?;
+        let revision = view.revision();
+        Ok(Response::new(v1::ListSilencesResponse { silences, next_page_token, revision }))
+    }
+
+    async fn delete_silence(&self, request: Request<v1::DeleteSilenceRequest>) -> Reply {
+        let silence =
+            convert::name("silence", &request.get_ref().silence).map_err(errors::rejected)?;
+        self.change(request, |_, _, _| {
+            Ok(Command::Alert(AlertCommand::DeleteSilence { silence: silence.clone() }))
+        })
+        .await
+    }
+}

@@ -1,0 +1,254 @@
+//! The cluster itself: where it stands, who belongs to it, who may join.
+
+mod backups;
+
+use std::time::Duration;
+
+use actors::LocalHost;
+use domain::{
+    State,
+    cluster::PROTOCOL_VERSION,
+    envelope::Command,
+    id::{Digest, NodeId, StoreId},
+    node::{Join, Node, NodeCommand},
+};
+use proto::{
+    convert, v1,
+    v1::{clusters_client::ClustersClient, clusters_server::Clusters},
+};
+use raft_store::{Status as Group, identity::Subject};
+use tonic::{Request, Response, Status, metadata::MetadataMap};
+
+use crate::api::{
+    Api, Reply,
+    change::not_found,
+    errors, find,
+    relay::{self, pass_on},
+    visible::Visible,
+};
+
+/// Bytes of an address that a node may give itself: the longest name of a machine, and a port.
+const ADDRESS_BYTES_MAX: usize = 255 + ":65535".len();
+
+fn node<'a>(state: &'a State, text: &str) -> Option<&'a Node> {
+    find(
+        text,
+        |id: NodeId| state.nodes.get(&id).map(|node| &**node),
+        |name| state.node_named(&name).map(|node| &**node),
+    )
+}
+
+fn count(rows: usize) -> u32 {
+    u32::try_from(rows).unwrap_or(u32::MAX)
+}
+
+fn role(group: &Group, node: NodeId) -> &'static str {
+    if group.leader == Some(node) {
+        "leader"
+    } else if group.electorates.iter().all(|voters| voters.contains(&node)) {
+        "voter"
+    } else if group.learners.contains(&node) || group.voters.contains(&node) {
+        "learner"
+    } else {
+        "joining"
+    }
+}
+
+fn guarded(host: &LocalHost) -> Option<v1::GuardedHost> {
+    let ends_in = host.held_for()?.as_millis();
+    let ends_in_ms = u64::try_from(ends_in).unwrap_or(u64::MAX);
+    Some(v1::GuardedHost { host: host.name.to_string(), ends_in_ms })
+}
+
+fn member(group: &Group, node: &Node) -> v1::Node {
+    let follower = group.followers.get(&node.id);
+    let matched = follower.and_then(|follower| follower.matched).map(|at| at.index);
+    let behind = |index: u64| group.last_index.unwrap_or(0).saturating_sub(index);
+    v1::Node {
+        id: node.id,
+        name: node.name.to_string(),
+        peer_address: node.peer_address.clone(),
+        api_address: node.api_address.clone(),
+        role: role(group, node.id).to_owned(),
+        silent_ms: follower.and_then(|follower| follower.silent_ms),
+        behind: matched.map(behind),
+        disk_used_percent: u32::from(node.disk_used_percent),
+        version: node.version.clone(),
+        protocol_max: node.protocol_max,
+        hosts_not_taken_up: node
+            .hosts_not_taken_up
+            .iter()
+            .map(|(host, why)| (host.to_string(), why.clone()))
+            .collect(),
+    }
+}
+
+/// Whether a read may show no older state than there is.
+fn is_newest(freshness: Option<&v1::Freshness>) -> bool {
+    freshness.is_none_or(|freshness| *freshness == v1::Freshness::default())
+}
+
+impl Api {
+    /// What every client may know: which cluster it is, and where its nodes are.
+    fn in_brief(&self, seen: &Visible) -> v1::Cluster {
+        let group = self.gate.group();
+        let name = |id: NodeId| seen.node(id).map(|node| node.name.to_string()).unwrap_or_default();
+        let (id, called) = match seen.cluster() {
+            Some(cluster) => (cluster.id.to_string(), cluster.name.to_string()),
+            None => (String::new(), String::new()),
+        };
+        let address = |node: &Node| v1::Node {
+            id: node.id,
+            name: node.name.to_string(),
+            api_address: node.api_address.clone(),
+            ..Default::default()
+        };
+        v1::Cluster {
+            id,
+            name: called,
+            revision: seen.revision(),
+            chain: seen.chain().to_string(),
+            leader: group.leader.map(name).unwrap_or_default(),
+            term: group.term,
+            nodes: seen.nodes().map(address).collect(),
+            answered_by: name(group.node),
+            protocol_version: seen.protocol_version(),
+            ..Default::default()
+        }
+    }
+
+    /// What the leader says of the cluster, when another node leads and answers soon.
+    async fn ask_leader(
+        &self,
+        state: &State,
+        leader: Option<NodeId>,
+        caller: &MetadataMap,
+    ) -> Option<v1::Cluster> {
+        const PATIENCE: Duration = Duration::from_secs(2);
+        let leader = state.nodes.get(&leader?)?;
+        let node = self.neighbour(leader, caller, PATIENCE).ok()?;
+        let freshness = Some(v1::Freshness { stale: true, ..Default::default() });
+        let request = Request::new(v1::GetClusterRequest { freshness });
+        let said = pass_on!(node, ClustersClient<_>, get_cluster, request);
+        said.ok().map(Response::into_inner).filter(|said| said.from_leader)
+    }
+}
+
+#[tonic::async_trait]
+impl Clusters for Api {
+    async fn get_cluster(&self, request: Request<v1::GetClusterRequest>) -> Reply<v1::Cluster> {
+        let (caller, _, message) = request.into_parts();
+        let view = self.view(message.freshness.as_ref()).await?;
+        let answer = self.in_brief(&view);
+        // A client for one project learns whom it may ask.
+        let Ok(state) = view.whole() else { return Ok(Response::new(answer)) };
+        let group = self.gate.group();
+        let asks = !group.leads && is_newest(message.freshness.as_ref());
+        let said = match asks && !relay::is_passed_on(&caller) {
+            true => self.ask_leader(state, group.leader, &caller).await,
+            false => None,
+        };
+        let mut nodes: Vec<_> = state.nodes.values().map(|node| member(&group, node)).collect();
+        for node in &mut nodes {
+            let said = said.iter().flat_map(|said| &said.nodes).find(|said| said.id == node.id);
+            if let Some(said) = said {
+                (node.silent_ms, node.behind) = (said.silent_ms, said.behind);
+            }
+        }
+        let ready = state.hosts.values().filter(|row| row.is_reachable());
+        Ok(Response::new(v1::Cluster {
+            nodes,
+            losable: said.as_ref().map_or_else(|| count(group.losable()), |said| said.losable),
+            from_leader: group.leader == Some(group.node) || said.is_some(),
+            hosts_ready: count(ready.count()),
+            hosts: count(state.hosts.len()),
+            vms: count(state.vms.len()),
+            open_operations: count(state.open_operations()),
+            guarded_hosts: self.hosts.iter().filter_map(|host| guarded(host)).collect(),
+            ..answer
+        }))
+    }
+
+    async fn get_version(&self, _: Request<v1::GetVersionRequest>) -> Reply<v1::Version> {
+        Ok(Response::new(v1::Version {
+            version: env!("CARGO_PKG_VERSION").to_owned(),
+            protocol_version: PROTOCOL_VERSION,
+            authority: self.files.authority.certificate_pem().to_owned(),
+            cluster_id: self.files.node.cluster.to_string(),
+        }))
+    }
+
+    async fn remove_node(&self, request: Request<v1::RemoveNodeRequest>) -> Reply {
+        self.change(request, |message, seen, _| {
+            let row = node(seen.whole()?, &message.node);
+            let row = row.ok_or_else(|| not_found("node", &message.node))?;
+            Ok(Command::Node(NodeCommand::Remove { node: row.id }))
+        })
+        .await
+    }
+
+    async fn transfer_leader(
+        &self,
+        request: Request<v1::TransferLeaderRequest>,
+    ) -> Reply<v1::TransferLeaderResponse> {
+        let message = request.into_inner();
+        let view = self.view(None).await?;
+        let (state, group) = (view.whole()?, self.gate.group());
+        let to = match message.node.as_str() {
+            "" => group.voters.iter().copied().find(|node| Some(*node) != group.leader),
+            text => node(state, text).map(|node| node.id),
+        };
+        let to = to.ok_or_else(|| errors::rejected(not_found("voter", &message.node)))?;
+        self.gate.transfer_leader(to).await?;
+        let leader = state.nodes.get(&to).map(|node| node.name.to_string());
+        Ok(Response::new(v1::TransferLeaderResponse { leader: leader.unwrap_or_default() }))
+    }
+
+    async fn join(&self, request: Request<v1::JoinRequest>) -> Reply<v1::JoinResponse> {
+        let message = request.into_inner();
+        let invalid = |field: &str, error: &dyn std::fmt::Display| {
+            errors::rejected(convert::invalid(field, error))
+        };
+        let name = convert::name("name", &message.name).map_err(errors::rejected)?;
+        let store: StoreId =
+            convert::id("store_id", &message.store_id).map_err(errors::rejected)?;
+        for (field, address) in
+            [("peer_address", &message.peer_address), ("api_address", &message.api_address)]
+        {
+            if address.len() > ADDRESS_BYTES_MAX {
+                let why =
+                    format!("has {} bytes; at most {ADDRESS_BYTES_MAX} are allowed", address.len());
+                return Err(invalid(field, &why));
+            }
+        }
+        let key_sha256 = raft_store::identity::request_key_digest(&message.signing_request)
+            .map_err(|error| invalid("signing_request", &error))?;
+        let addresses = vec![message.peer_address.clone(), message.api_address.clone()];
+        let join = Join {
+            secret_sha256: Digest::sha256(message.secret.as_bytes()),
+            name,
+            peer_address: message.peer_address,
+            api_address: message.api_address,
+            store,
+            key_sha256,
+            protocol_max: message.protocol_max,
+        };
+        let joined = self.gate.join(join, &message.hosts).await?;
+        let node_id: NodeId =
+            joined.object.parse().map_err(|_| Status::internal("the answer names no node"))?;
+        let subject = Subject { cluster: self.files.node.cluster, node: node_id, addresses };
+        let certificate = self
+            .files
+            .authority
+            .sign(&message.signing_request, &subject)
+            .map_err(|error| invalid("signing_request", &error))?;
+        Ok(Response::new(v1::JoinResponse {
+            node_id,
+            cluster_id: self.files.node.cluster.to_string(),
+            cluster_name: self.files.node.cluster_name.to_string(),
+            certificate,
+            authority: self.files.authority.certificate_pem().to_owned(),
+            authority_key: self.files.authority.key_pem().to_owned(),
+        }))
+    }
+}

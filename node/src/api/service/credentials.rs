@@ -1,0 +1,97 @@
+//! Credentials, of people and of service accounts.
+
+use domain::{
+    credential::{CredentialCommand, Emergency},
+    envelope::Command,
+    id::{CredentialId, Digest},
+};
+use proto::{convert, v1, v1::credentials_server::Credentials};
+use tonic::{Request, Response};
+
+use crate::{
+    api::{
+        Api, Reply,
+        change::mint,
+        errors,
+        gate::name_of,
+        list::{Lazy, page},
+        secret::{bearer, fresh_secret},
+    },
+    clock::wall_ms,
+    emergency,
+};
+
+const CREDENTIAL_TTL_DEFAULT_S: u32 = 90 * 24 * 3600;
+
+#[tonic::async_trait]
+impl Credentials for Api {
+    async fn create_credential(
+        &self,
+        request: Request<v1::CreateCredentialRequest>,
+    ) -> Reply<v1::CreateCredentialResponse> {
+        let message = request.get_ref();
+        let name = convert::name("name", &message.name).map_err(errors::rejected)?;
+        let role = convert::credential::read_role(&message.role).map_err(errors::rejected)?;
+        let ttl_s = match message.ttl_seconds {
+            0 => CREDENTIAL_TTL_DEFAULT_S,
+            seconds => seconds,
+        };
+        let (id, secret): (CredentialId, _) = (mint(), fresh_secret());
+        let expires_wall_ms = wall_ms() + u64::from(ttl_s) * 1_000;
+        let created = self.change(request, |message, seen, _| {
+            Ok(Command::Credential(CredentialCommand::Create {
+                credential: id,
+                name: name.clone(),
+                role,
+                scope: seen.scope(&message.project)?,
+                secret_sha256: Digest::sha256(secret.as_bytes()),
+                expires_wall_ms,
+            }))
+        });
+        let outcome = created.await?.into_inner();
+        // A repeated request is answered with the first one's object, whose secret nobody has any
+        // more.
+        let shown = outcome.object == id.to_string();
+        let bearer = if shown { bearer(id, &secret) } else { String::new() };
+        Ok(Response::new(v1::CreateCredentialResponse { outcome: Some(outcome), bearer }))
+    }
+
+    async fn create_emergency_credential(
+        &self,
+        request: Request<v1::CreateEmergencyCredentialRequest>,
+    ) -> Reply<v1::CreateCredentialResponse> {
+        let reason = emergency::reason(&self.files.authority, &request.get_ref().proof);
+        let reason = reason.map_err(errors::unauthenticated)?;
+        let (credential, secret): (CredentialId, _) = (mint(), fresh_secret());
+        let name = name_of("emergency", credential)?;
+        let secret_sha256 = Digest::sha256(secret.as_bytes());
+        tracing::warn!(reason, %credential, "emergency access was requested");
+        let emergency = Emergency { credential, name, reason, secret_sha256 };
+        let outcome = self.gate.let_in(CredentialCommand::Emergency(Box::new(emergency))).await?;
+        let (outcome, bearer) = (Some(outcome.into()), bearer(credential, &secret));
+        Ok(Response::new(v1::CreateCredentialResponse { outcome, bearer }))
+    }
+
+    async fn list_credentials(
+        &self,
+        request: Request<v1::ListCredentialsRequest>,
+    ) -> Reply<v1::ListCredentialsResponse> {
+        let message = request.into_inner();
+        let view = self.view(message.freshness.as_ref()).await?;
+        let rows = view
+            .credentials()
+            .map(|row| Lazy::new(row.id, || convert::credential::credential(row)));
+        let (credentials, next_page_token) =
+            page(message.page, "novacron.v1.Credential", "", rows)?;
+        let revision = view.revision();
+        Ok(Response::new(v1::ListCredentialsResponse { credentials, next_page_token, revision }))
+    }
+
+    async fn revoke_credential(&self, request: Request<v1::RevokeCredentialRequest>) -> Reply {
+        self.change(request, |message, seen, _| {
+            let row = seen.credential(&message.project, &message.credential)?;
+            Ok(Command::Credential(CredentialCommand::Revoke { credential: row.id }))
+        })
+        .await
+    }
+}

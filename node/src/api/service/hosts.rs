@@ -1,0 +1,264 @@
+//! Hosts.
+
+mod orphans;
+
+use std::collections::BTreeMap;
+
+use domain::{
+    State,
+    envelope::Command,
+    host::{Host, HostCommand, Schedule},
+    id::{HostId, VmId},
+    label::LabelKey,
+    limit,
+    rejected::Rejected,
+    vm::Vm,
+};
+use drivers::Foreign;
+use planner::place::Fate;
+use proto::{
+    convert, v1,
+    v1::{hosts_client::HostsClient, hosts_server::Hosts},
+};
+use tonic::{Request, Response};
+
+use crate::api::{
+    Api, Reply,
+    change::{mint, not_found},
+    errors::Refused,
+    find,
+    list::{Lazy, page},
+    relay::{Driven, pass_on, within},
+    visible::Visible,
+};
+
+const MESSAGE: &str = "novacron.v1.Host";
+
+pub(super) fn host<'a>(state: &'a State, text: &str) -> Option<&'a Host> {
+    find(
+        text,
+        |id: HostId| state.hosts.get(&id).map(|host| &**host),
+        |name| state.host_named(&name).map(|host| &**host),
+    )
+}
+
+/// The host of this name or id. Hosts are for callers that see the whole cluster.
+fn known<'a>(seen: &'a Visible, text: &str) -> Result<&'a Host, Refused> {
+    host(seen.whole()?, text).ok_or_else(|| not_found("host", text).into())
+}
+
+/// Why VMs have not left a host that is drained, though they could: of each the newest failure.
+fn failures(state: &State, host: &Host) -> BTreeMap<VmId, String> {
+    let failed = host.drain.into_iter().flat_map(|drain| state.failed_parts(drain));
+    let mut reasons = BTreeMap::new();
+    for part in failed {
+        if let Some(vm) = part.vm() {
+            reasons.entry(vm).or_insert_with(|| part.message.clone());
+        }
+    }
+    reasons
+}
+
+fn drain_row(state: &State, vm: &Vm, fate: Fate, failed: Option<String>) -> v1::DrainRow {
+    let failed = failed.unwrap_or_default();
+    let (fate, host, reason) = match fate {
+        Fate::Leaving => ("leaving", None, failed),
+        Fate::Waits => ("waits", None, "something else is done with it first".to_owned()),
+        Fate::Leaves(host) => ("leaves", state.hosts.get(&host), failed),
+        Fate::Stays(reason) => ("stays", None, reason),
+    };
+    v1::DrainRow {
+        project: vm.project.to_string(),
+        vm: vm.name.to_string(),
+        fate: fate.to_owned(),
+        host: host.map(|host| host.name.to_string()).unwrap_or_default(),
+        reason,
+    }
+}
+
+impl Api {
+    async fn schedule(
+        &self,
+        request: Request<v1::ScheduleHostRequest>,
+        schedule: Schedule,
+    ) -> Reply {
+        let v1::ScheduleHostRequest { mutation, host } = request.into_inner();
+        // What is wanted goes into the digest: the same request id for another verb is another one.
+        let verb = Scheduling { host, schedule: schedule.as_str().to_owned() };
+        self.change_as(SCHEDULING, mutation, &verb, |verb, seen, operation| {
+            let row = known(seen, &verb.host)?;
+            let operation = (schedule == Schedule::Draining).then_some(operation);
+            Ok(Command::Host(HostCommand::Schedule { host: row.id, schedule, operation }))
+        })
+        .await
+    }
+}
+
+/// The changes of a host's labels.
+fn labels(message: &v1::LabelHostRequest) -> Result<BTreeMap<LabelKey, Option<String>>, Rejected> {
+    let mut labels = BTreeMap::new();
+    for (label, value) in &message.set {
+        labels.insert(convert::label_key("set", label)?, Some(value.clone()));
+    }
+    for label in &message.remove {
+        if labels.insert(convert::label_key("remove", label)?, None).is_some() {
+            return Err(convert::invalid("remove", format!("{label} is set as well")));
+        }
+    }
+    Ok(labels)
+}
+
+/// The name of [`Scheduling`] in request digests.
+const SCHEDULING: &str = "novacron::api::hosts::Scheduling";
+
+#[derive(Clone, PartialEq, prost::Message)]
+struct Scheduling {
+    #[prost(string, tag = "1")]
+    host: String,
+    #[prost(string, tag = "2")]
+    schedule: String,
+}
+
+#[tonic::async_trait]
+impl Hosts for Api {
+    async fn get_host(&self, request: Request<v1::GetHostRequest>) -> Reply<v1::Host> {
+        let message = request.into_inner();
+        let view = self.view(message.freshness.as_ref()).await?;
+        let row = known(&view, &message.host)?;
+        Ok(Response::new(convert::host::host(view.whole()?, row)))
+    }
+
+    async fn list_hosts(
+        &self,
+        request: Request<v1::ListHostsRequest>,
+    ) -> Reply<v1::ListHostsResponse> {
+        let message = request.into_inner();
+        let view = self.view(message.freshness.as_ref()).await?;
+        let state = view.whole()?;
+        let rows = state.hosts_by_name();
+        let rows = rows.map(|row| Lazy::new(&row.name, || convert::host::host(state, row)));
+        let (hosts, next_page_token) = page(message.page, MESSAGE, "", rows)?;
+        let revision = view.revision();
+        Ok(Response::new(v1::ListHostsResponse { hosts, next_page_token, revision }))
+    }
+
+    async fn list_foreign_vms(
+        &self,
+        request: Request<v1::ListForeignVmsRequest>,
+    ) -> Reply<v1::ListForeignVmsResponse> {
+        let message = request.get_ref();
+        let view = self.view(None).await?;
+        let row = known(&view, &message.host)?;
+        match self.driven(&view, row.id, request.metadata())? {
+            Driven::Here(host) => {
+                let foreign = within(host.driver.foreign()).await?.into_iter();
+                let price = |machine: &str| Some(view.whole().ok()?.offer_like(row, machine)?.0);
+                let vms = foreign.map(|Foreign { name, uuid, running, machine, cluster }| {
+                    v1::ForeignVm {
+                        name,
+                        uuid,
+                        running,
+                        price_micros_per_hour: price(&machine).unwrap_or_default(),
+                        machine,
+                        cluster: cluster.map(|cluster| cluster.to_string()).unwrap_or_default(),
+                    }
+                });
+                Ok(Response::new(v1::ListForeignVmsResponse { vms: vms.collect() }))
+            }
+            Driven::There(node) => pass_on!(node, HostsClient<_>, list_foreign_vms, request),
+        }
+    }
+
+    async fn list_orphans(
+        &self,
+        request: Request<v1::ListOrphansRequest>,
+    ) -> Reply<v1::ListOrphansResponse> {
+        let view = self.view(None).await?;
+        let message = request.get_ref();
+        let row = known(&view, &message.host)?;
+        match self.driven(&view, row.id, request.metadata())? {
+            Driven::Here(host) => orphans::list(view.whole()?, &host).await.map(Response::new),
+            Driven::There(node) => pass_on!(node, HostsClient<_>, list_orphans, request),
+        }
+    }
+
+    async fn delete_orphan(
+        &self,
+        request: Request<v1::DeleteOrphanRequest>,
+    ) -> Reply<v1::DeleteOrphanResponse> {
+        let view = self.view(None).await?;
+        let message = request.get_ref();
+        let row = known(&view, &message.host)?;
+        match self.driven(&view, row.id, request.metadata())? {
+            Driven::Here(host) => {
+                orphans::delete(view.whole()?, &host, message).await.map(Response::new)
+            }
+            Driven::There(node) => pass_on!(node, HostsClient<_>, delete_orphan, request),
+        }
+    }
+
+    async fn cordon_host(&self, request: Request<v1::ScheduleHostRequest>) -> Reply {
+        self.schedule(request, Schedule::Cordoned).await
+    }
+
+    async fn drain_host(&self, request: Request<v1::ScheduleHostRequest>) -> Reply {
+        self.schedule(request, Schedule::Draining).await
+    }
+
+    async fn uncordon_host(&self, request: Request<v1::ScheduleHostRequest>) -> Reply {
+        self.schedule(request, Schedule::Open).await
+    }
+
+    async fn preview_drain(
+        &self,
+        request: Request<v1::PreviewDrainRequest>,
+    ) -> Reply<v1::PreviewDrainResponse> {
+        let message = request.into_inner();
+        let view = self.view(None).await?;
+        let (state, row) = (view.whole()?, known(&view, &message.host)?);
+        let fates = planner::place::evacuation(state, row.id).into_iter();
+        let mut failed = failures(state, row);
+        let vms = fates.filter_map(|(vm, fate)| {
+            Some(drain_row(state, state.vms.get(&vm)?, fate, failed.remove(&vm)))
+        });
+        Ok(Response::new(v1::PreviewDrainResponse { vms: vms.collect() }))
+    }
+
+    async fn restore_host(&self, request: Request<v1::ScheduleHostRequest>) -> Reply {
+        let v1::ScheduleHostRequest { mutation, host } = request.into_inner();
+        let verb = Scheduling { host, schedule: "restore".to_owned() };
+        self.change_as(SCHEDULING, mutation, &verb, |verb, seen, operation| {
+            let (state, row) = (seen.whole()?, known(seen, &verb.host)?);
+            let home = state.vms.values().filter(|vm| vm.home == Some(row.id));
+            let moves = home.take(limit::BATCH_MAX).map(|vm| (vm.id, mint())).collect();
+            Ok(Command::Host(HostCommand::Restore { host: row.id, operation, moves }))
+        })
+        .await
+    }
+
+    async fn label_host(&self, request: Request<v1::LabelHostRequest>) -> Reply {
+        self.change(request, |message, seen, _| {
+            let row = known(seen, &message.host)?;
+            let labels = labels(message)?;
+            Ok(Command::Host(HostCommand::Label { host: row.id, labels }))
+        })
+        .await
+    }
+
+    async fn confirm_host_dead(&self, request: Request<v1::ConfirmHostDeadRequest>) -> Reply {
+        self.change(request, |message, seen, _| {
+            let row = known(seen, &message.host)?;
+            let boot = row.boot().unwrap_or_default();
+            Ok(Command::Host(HostCommand::ConfirmDead { host: row.id, boot }))
+        })
+        .await
+    }
+
+    async fn remove_host(&self, request: Request<v1::RemoveHostRequest>) -> Reply {
+        self.change(request, |message, seen, _| {
+            let row = known(seen, &message.host)?;
+            Ok(Command::Host(HostCommand::Remove { host: row.id }))
+        })
+        .await
+    }
+}

@@ -1,0 +1,209 @@
+//! Images.
+
+mod uploads;
+
+pub(crate) use uploads::Pieces;
+
+use domain::{
+    envelope::Command,
+    id::{Digest, ImageId, NodeId},
+    image::{File, ImageCommand, content},
+    name::Name,
+};
+use proto::{convert, v1, v1::images_server::Images};
+use tonic::{Code, Request, Response, Status};
+
+use crate::api::{
+    Api, Reply,
+    change::mint,
+    errors,
+    list::{Lazy, page},
+    visible::Visible,
+};
+
+const MESSAGE: &str = "novacron.v1.Image";
+
+impl Api {
+    /// Refuses files that the node does not have which is said to hold them, and such that are not what they are said
+    /// to be. The answer is the size of the disk among them, MiB.
+    async fn look_at(&self, holder: &str, files: &[File]) -> Result<u32, Status> {
+        let view = self.view(None).await?;
+        let node = view.nodes().find(|node| node.name.as_str() == holder);
+        // Without a node `decide` says what is missing.
+        let Some(node) = node else { return Ok(0) };
+        let mut disk_mib = 0;
+        // More `decide` refuses.
+        for file in files.iter().take(2) {
+            let head = self.head_for(&view, node.id, file.sha256).await.map_err(|why| {
+                let message = format!("{holder} cannot be asked for {}: {why}", file.sha256);
+                errors::status(Code::Unavailable, &message, "HOLDER_UNREACHABLE")
+            })?;
+            let Some(head) = head else {
+                let message = format!("{holder} does not hold {}; upload it first", file.sha256);
+                return Err(errors::rejected(convert::invalid("holder", message)));
+            };
+            let size = content::check(file.part, &head, file.size_bytes);
+            disk_mib += size.map_err(|why| {
+                let message = format!("the {} {why}", file.part.as_str());
+                errors::rejected(convert::invalid("files", message))
+            })?;
+        }
+        Ok(disk_mib)
+    }
+
+    /// How a file begins that a node has, if it is there for the caller.
+    async fn head_for(
+        &self,
+        view: &Visible,
+        node: NodeId,
+        file: Digest,
+    ) -> Result<Option<Vec<u8>>, String> {
+        if let Some(receipt) = view.receipt(file)
+            && self.head_at(node, receipt).await?.is_none()
+        {
+            return Ok(None);
+        }
+        self.head_at(node, file).await
+    }
+
+    /// How a file begins that a node has, if it has it.
+    async fn head_at(&self, node: NodeId, file: Digest) -> Result<Option<Vec<u8>>, String> {
+        if node == self.gate.node() {
+            return Ok(self.images.hold(file).and_then(|_| self.images.head(file)));
+        }
+        let Some(mut pieces) = self.gate.fetch(node, file).await? else { return Ok(None) };
+        let mut head = Vec::new();
+        while head.len() < content::HEAD_BYTES
+            && let Some(piece) = pieces.next().await?
+        {
+            head.extend_from_slice(&piece);
+        }
+        head.truncate(content::HEAD_BYTES);
+        Ok(Some(head))
+    }
+}
+
+/// Where an image came from, for everybody to read: neither the user and the password of its address, nor a query,
+/// which may be a signature.
+fn without_secrets(origin: &str) -> String {
+    let Some((scheme, rest)) = origin.split_once("://") else { return origin.to_owned() };
+    let (authority, path) = rest.split_at(rest.find(['/', '?', '#']).unwrap_or(rest.len()));
+    let host = authority.rsplit_once('@').map_or(authority, |(_, host)| host);
+    let path = path.split(['?', '#']).next().unwrap_or_default();
+    format!("{scheme}://{host}{path}")
+}
+
+/// What the list is ordered by: images of one project follow those that every project may use. The keys must have the
+/// order of the rows, or a page would leave images out.
+fn key(project: Option<&Name>, name: &Name) -> String {
+    match project {
+        None => name.to_string(),
+        // `~` sorts after every name, and NUL before all that a longer name may go on with.
+        Some(project) => format!("~{project}\0{name}"),
+    }
+}
+
+#[tonic::async_trait]
+impl Images for Api {
+    async fn create_image(&self, request: Request<v1::CreateImageRequest>) -> Reply {
+        let message = request.get_ref();
+        let name = convert::name("name", &message.name).map_err(errors::rejected)?;
+        let files = message.files.iter().map(convert::image::read_file);
+        let files: Vec<_> = files.collect::<Result<_, _>>().map_err(errors::rejected)?;
+        let disk_mib = match self.look_at(&message.holder, &files).await {
+            Ok(disk_mib) => disk_mib,
+            Err(refused) => {
+                // The first attempt may have been made while the holder lived.
+                return self.answered_before(message).await?.ok_or(refused);
+            }
+        };
+        let id: ImageId = mint();
+        self.change(request, |message, seen, _| {
+            let holder = seen.nodes().find(|node| node.name.as_str() == message.holder);
+            Ok(Command::Image(ImageCommand::Create {
+                image: id,
+                name: name.clone(),
+                project: seen.scope(&message.project)?.project().cloned(),
+                files: files.clone(),
+                // Before all nodes know of it, it is measured later.
+                disk_mib: if seen.protocol_version() >= 5 { disk_mib } else { 0 },
+                origin: without_secrets(&message.origin),
+                holder: holder.map(|node| node.id),
+            }))
+        })
+        .await
+    }
+
+    async fn upload_image_piece(
+        &self,
+        request: Request<v1::UploadImagePieceRequest>,
+    ) -> Reply<v1::UploadImagePieceResponse> {
+        self.upload_piece(request).await
+    }
+
+    async fn get_image(&self, request: Request<v1::GetImageRequest>) -> Reply<v1::Image> {
+        let message = request.into_inner();
+        let view = self.view(message.freshness.as_ref()).await?;
+        Ok(Response::new(view.show_image(view.image(&message.project, &message.image)?)))
+    }
+
+    async fn list_images(
+        &self,
+        request: Request<v1::ListImagesRequest>,
+    ) -> Reply<v1::ListImagesResponse> {
+        let message = request.into_inner();
+        let view = self.view(message.freshness.as_ref()).await?;
+        let rows = view
+            .images()
+            .map(|row| Lazy::new(key(row.project.as_ref(), &row.name), || view.show_image(row)));
+        let (images, next_page_token) = page(message.page, MESSAGE, "", rows)?;
+        let revision = view.revision();
+        Ok(Response::new(v1::ListImagesResponse { images, next_page_token, revision }))
+    }
+
+    async fn delete_image(&self, request: Request<v1::DeleteImageRequest>) -> Reply {
+        self.change(request, |message, seen, _| {
+            let row = seen.image(&message.project, &message.image)?;
+            Ok(Command::Image(ImageCommand::Delete { image: row.id }))
+        })
+        .await
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The state has images in the order of their projects and names.
+    #[test]
+    fn keys_are_in_the_order_of_the_rows() {
+        let name = |text: &str| Name::new(text).unwrap();
+        let images = [
+            (None, "a"),
+            (None, "zz"),
+            (Some("red"), "debian"),
+            (Some("red"), "tiny"),
+            (Some("red-2"), "debian"),
+            (Some("red2"), "alpine"),
+        ];
+        let images = images.map(|(project, image)| (project.map(name), name(image)));
+        assert!(images.is_sorted());
+        let keys = images.map(|(project, image)| key(project.as_ref(), &image));
+        assert!(keys.is_sorted(), "{keys:?}");
+    }
+
+    #[test]
+    fn an_origin_tells_no_secret() {
+        let table = [
+            ("debian.qcow2", "debian.qcow2"),
+            ("./a?b@c", "./a?b@c"),
+            ("https://host/a.qcow2", "https://host/a.qcow2"),
+            ("https://user:pass@host/a.qcow2", "https://host/a.qcow2"),
+            ("https://user:p@s@host/a@1.qcow2", "https://host/a@1.qcow2"),
+            ("https://host/a.qcow2?signature=x#y", "https://host/a.qcow2"),
+        ];
+        for (given, expected) in table {
+            assert_eq!(without_secrets(given), expected);
+        }
+    }
+}

@@ -1,0 +1,67 @@
+//! Migration policies.
+
+use domain::{envelope::Command, migration_policy::MigrationPolicyCommand};
+use proto::{convert, v1, v1::migration_policies_server::MigrationPolicies};
+use tonic::{Request, Response};
+
+use crate::api::{
+    Api, Reply,
+    change::not_found,
+    errors,
+    list::{Lazy, page},
+};
+
+#[tonic::async_trait]
+impl MigrationPolicies for Api {
+    async fn set_migration_policy(&self, request: Request<v1::SetMigrationPolicyRequest>) -> Reply {
+        let message = request.get_ref();
+        let missing = || convert::invalid("policy", "is missing; say what it is to be like");
+        let policy = message.policy.clone().ok_or_else(|| errors::rejected(missing()))?;
+        let command = convert::migration_policy::read(&message.migration_policy, policy);
+        let command = Command::MigrationPolicy(command.map_err(errors::rejected)?);
+        self.change(request, |_, _, _| Ok(command.clone())).await
+    }
+
+    async fn get_migration_policy(
+        &self,
+        request: Request<v1::GetMigrationPolicyRequest>,
+    ) -> Reply<v1::MigrationPolicy> {
+        let message = request.into_inner();
+        let named = &message.migration_policy;
+        let name = convert::name("migration_policy", named).map_err(errors::rejected)?;
+        let view = self.view(message.freshness.as_ref()).await?;
+        let policy = view.whole()?.migration_policies.get(&name);
+        let policy =
+            policy.ok_or_else(|| errors::rejected(not_found("migration policy", named)))?;
+        Ok(Response::new(convert::migration_policy::migration_policy(policy)))
+    }
+
+    async fn list_migration_policies(
+        &self,
+        request: Request<v1::ListMigrationPoliciesRequest>,
+    ) -> Reply<v1::ListMigrationPoliciesResponse> {
+        let message = request.into_inner();
+        let view = self.view(message.freshness.as_ref()).await?;
+        let rows = view.whole()?.migration_policies.values();
+        let rows = rows
+            .map(|row| Lazy::new(&row.name, || convert::migration_policy::migration_policy(row)));
+        let (migration_policies, next_page_token) =
+            page(message.page, "novacron.v1.MigrationPolicy", "", rows)?;
+        let revision = view.revision();
+        let answer =
+            v1::ListMigrationPoliciesResponse { migration_policies, next_page_token, revision };
+        Ok(Response::new(answer))
+    }
+
+    async fn delete_migration_policy(
+        &self,
+        request: Request<v1::DeleteMigrationPolicyRequest>,
+    ) -> Reply {
+        let named = &request.get_ref().migration_policy;
+        let name = convert::name("migration_policy", named).map_err(errors::rejected)?;
+        self.change(request, |_, _, _| {
+            Ok(Command::MigrationPolicy(MigrationPolicyCommand::Delete { name: name.clone() }))
+        })
+        .await
+    }
+}

@@ -1,0 +1,56 @@
+//! Storage pools, as hosts see them.
+
+use domain::{id::PoolId, name::Name, pool::Pool};
+use proto::{convert, v1, v1::pools_server::Pools};
+use tonic::{Request, Response, Status};
+
+use crate::api::{
+    Api, Reply,
+    change::not_found,
+    errors,
+    list::{Lazy, page},
+};
+
+/// The pool of this name or id. One of two with the same name has to be called by its id.
+fn known(all: Vec<Pool>, text: &str) -> Result<Pool, Status> {
+    let (id, name) = (text.parse::<PoolId>().ok(), Name::new(text).ok());
+    let is_it = |pool: &Pool| Some(pool.id) == id || Some(&pool.name) == name.as_ref();
+    let found = all.into_iter().find(is_it);
+    let found = found.ok_or_else(|| errors::rejected(not_found("pool", text)))?;
+    if Some(found.id) == id || found.namesakes.is_empty() {
+        return Ok(found);
+    }
+    let others = found.namesakes.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ");
+    let message = format!(
+        "is the name of several pools on different hosts; use an id: {}, {others}",
+        found.id
+    );
+    Err(errors::rejected(convert::invalid("pool", message)))
+}
+
+#[tonic::async_trait]
+impl Pools for Api {
+    async fn get_pool(&self, request: Request<v1::GetPoolRequest>) -> Reply<v1::Pool> {
+        let message = request.into_inner();
+        let view = self.view(message.freshness.as_ref()).await?;
+        let state = view.whole()?;
+        let pool = known(state.pools(), &message.pool)?;
+        Ok(Response::new(convert::pool::pool(state, &pool)))
+    }
+
+    async fn list_pools(
+        &self,
+        request: Request<v1::ListPoolsRequest>,
+    ) -> Reply<v1::ListPoolsResponse> {
+        let message = request.into_inner();
+        let view = self.view(message.freshness.as_ref()).await?;
+        let state = view.whole()?;
+        let all = state.pools();
+        let rows = all.iter().map(|row| {
+            Lazy::new(format!("{}\0{}", row.name, row.id), || convert::pool::pool(state, row))
+        });
+        let (pools, next_page_token) = page(message.page, "novacron.v1.Pool", "", rows)?;
+        let revision = view.revision();
+        Ok(Response::new(v1::ListPoolsResponse { pools, next_page_token, revision }))
+    }
+}

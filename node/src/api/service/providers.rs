@@ -1,0 +1,320 @@
+//! Providers: accounts at clouds. Their credentials come in here, and never go out.
+
+mod account;
+mod deletion;
+mod upload;
+mod zone_names;
+
+use std::collections::BTreeSet;
+
+use cloud::Kind;
+use domain::{
+    Feature, State,
+    envelope::Command,
+    id::ProviderId,
+    provider::{Provider, ProviderCommand},
+    region::Region,
+    rental::Spend,
+};
+use proto::{convert, v1, v1::providers_server::Providers};
+use tonic::{Code, Request, Response, Status};
+
+use crate::{
+    api::{
+        Api, Reply, auth,
+        change::{etag, mint, not_found},
+        errors::{self, Refused},
+        find,
+        list::{Lazy, page},
+        visible::Visible,
+    },
+    sealing::Sealer,
+};
+use account::{Access, Account};
+
+/// The provider of this name or id.
+fn known<'a>(seen: &'a Visible, text: &str) -> Result<&'a Provider, Refused> {
+    let state = seen.whole()?;
+    let found = find(
+        text,
+        |id: ProviderId| state.providers.get(&id).map(|row| &**row),
+        |name| state.provider_named(&name).map(|row| &**row),
+    );
+    found.ok_or_else(|| not_found("provider", text).into())
+}
+
+fn read_kind(text: &str) -> Result<Kind, Status> {
+    Kind::named(text).ok_or_else(|| {
+        let all = Kind::ALL.map(Kind::as_str).join(", ");
+        errors::rejected(convert::invalid("kind", format!("use one of {all}")))
+    })
+}
+
+/// The regions in which a provider has zones.
+fn regions_of(state: &State, provider: ProviderId) -> BTreeSet<String> {
+    let zones = state.zones_of(provider).filter_map(|host| host.zone());
+    zones.map(|zone| zone.region.clone()).collect()
+}
+
+impl Api {
+    /// Opens the account of a provider with new credentials, which must be for the same one.
+    async fn reopen(
+        &self,
+        message: &v1::UpdateProviderRequest,
+        file: &[u8],
+    ) -> Result<Account, Status> {
+        let view = self.view(None).await?;
+        let row = known(&view, &message.provider)?;
+        let access = Access {
+            kind: read_kind(row.kind.as_str())?,
+            cluster: self.files.node.cluster,
+            file,
+            profile: &message.profile,
+            endpoint: &row.endpoint,
+            regions: regions_of(view.whole()?, row.id),
+        };
+        let account = access.open().await?;
+        if account.id == row.account {
+            return Ok(account);
+        }
+        let message = format!(
+            "are for account {}, and provider {} is account {}; create another provider for it",
+            account.id, row.name, row.account
+        );
+        Err(errors::rejected(convert::invalid("credentials", message)))
+    }
+}
+
+#[tonic::async_trait]
+impl Providers for Api {
+    async fn create_provider(&self, mut request: Request<v1::CreateProviderRequest>) -> Reply {
+        let message = request.get_mut();
+        let sealer = Sealer::new(&self.files.authority);
+        let file = std::mem::take(&mut message.credentials);
+        message.credentials = sealer.mark(&file);
+        // A retry is answered without asking the cloud again.
+        if let Some(before) = self.answered_before(message).await? {
+            return Ok(before);
+        }
+        let name = convert::name("name", &message.name).map_err(errors::rejected)?;
+        let limit = Spend {
+            vcpus: message.vcpus_max,
+            price_micros_per_hour: message.price_max_micros_per_hour,
+        };
+        for (field, most) in [
+            ("vcpus_max", u64::from(limit.vcpus)),
+            ("price_max_micros_per_hour", limit.price_micros_per_hour),
+        ] {
+            if most == 0 {
+                let message = "must be more than 0: it limits what may be rented";
+                return Err(errors::rejected(convert::invalid(field, message)));
+            }
+        }
+        let access = Access {
+            kind: read_kind(&message.kind)?,
+            cluster: self.files.node.cluster,
+            file: &file,
+            profile: &message.profile,
+            endpoint: &message.endpoint,
+            regions: message.regions.iter().cloned().collect(),
+        };
+        let account = access.open().await?;
+        let provider: ProviderId = mint();
+        self.change(request, |message, seen, _| {
+            let (state, text) = (seen.whole()?, account.credentials.to_bytes());
+            Ok(Command::Provider(ProviderCommand::Create {
+                provider,
+                name: name.clone(),
+                kind: convert::name("kind", &message.kind)?,
+                endpoint: account.endpoint.clone(),
+                account: account.id.clone(),
+                credentials: sealer.seal(state, &text, &provider.to_string())?,
+                limit,
+                zones: zone_names::hosts(state, &name, &account.zones),
+            }))
+        })
+        .await
+    }
+
+    async fn get_provider(&self, request: Request<v1::GetProviderRequest>) -> Reply<v1::Provider> {
+        let message = request.into_inner();
+        let view = self.view(message.freshness.as_ref()).await?;
+        let row = known(&view, &message.provider)?;
+        Ok(Response::new(convert::provider::provider(view.whole()?, row)))
+    }
+
+    async fn list_providers(
+        &self,
+        request: Request<v1::ListProvidersRequest>,
+    ) -> Reply<v1::ListProvidersResponse> {
+        let message = request.into_inner();
+        let view = self.view(message.freshness.as_ref()).await?;
+        let state = view.whole()?;
+        let rows = state
+            .providers_by_name()
+            .map(|row| Lazy::new(&row.name, || convert::provider::provider(state, row)));
+        let (providers, next_page_token) = page(message.page, "novacron.v1.Provider", "", rows)?;
+        let revision = view.revision();
+        Ok(Response::new(v1::ListProvidersResponse { providers, next_page_token, revision }))
+    }
+
+    async fn update_provider(&self, mut request: Request<v1::UpdateProviderRequest>) -> Reply {
+        let message = request.get_mut();
+        let sealer = Sealer::new(&self.files.authority);
+        let file = std::mem::take(&mut message.credentials);
+        let mut account = None;
+        if !file.is_empty() {
+            message.credentials = sealer.mark(&file);
+            if let Some(before) = self.answered_before(message).await? {
+                return Ok(before);
+            }
+            account = Some(self.reopen(message, &file).await?);
+        }
+        self.change(request, |message, seen, _| {
+            let (state, row) = (seen.whole()?, known(seen, &message.provider)?);
+            let seal = |account: &Account| {
+                sealer.seal(state, &account.credentials.to_bytes(), &row.id.to_string())
+            };
+            let (vcpus, price) = (message.vcpus_max, message.price_max_micros_per_hour);
+            let limit = Spend {
+                vcpus: vcpus.unwrap_or(row.limit.vcpus),
+                price_micros_per_hour: price.unwrap_or(row.limit.price_micros_per_hour),
+            };
+            Ok(Command::Provider(ProviderCommand::Update {
+                provider: row.id,
+                credentials: account.as_ref().map(seal).transpose()?,
+                limit: (limit != row.limit).then_some(limit),
+                etag: etag(message.etag),
+            }))
+        })
+        .await
+    }
+
+    async fn map_image(&self, request: Request<v1::MapImageRequest>) -> Reply {
+        self.change(request, |message, seen, _| {
+            Ok(Command::Provider(ProviderCommand::MapImage {
+                provider: known(seen, &message.provider)?.id,
+                region: message.region.clone(),
+                image: seen.image("", &message.image)?.id,
+                called: Some(message.called.clone()).filter(|called| !called.is_empty()),
+            }))
+        })
+        .await
+    }
+
+    async fn adjust_prices(&self, request: Request<v1::AdjustPricesRequest>) -> Reply {
+        self.change(request, |message, seen, _| {
+            Ok(Command::Provider(ProviderCommand::AdjustPrices {
+                provider: known(seen, &message.provider)?.id,
+                percent: message.percent,
+            }))
+        })
+        .await
+    }
+
+    async fn set_price(&self, request: Request<v1::SetPriceRequest>) -> Reply {
+        self.change(request, |message, seen, _| {
+            let price = message.price_micros_per_hour;
+            Ok(Command::Provider(ProviderCommand::SetPrice {
+                provider: known(seen, &message.provider)?.id,
+                region: message.region.clone(),
+                machine: message.machine.clone(),
+                price_micros_per_hour: (price > 0).then_some(price),
+            }))
+        })
+        .await
+    }
+
+    async fn get_currency(&self, request: Request<v1::GetCurrencyRequest>) -> Reply<v1::Currency> {
+        let view = self.view(request.into_inner().freshness.as_ref()).await?;
+        Ok(Response::new(convert::provider::currency(&view.whole()?.currency())))
+    }
+
+    async fn set_currency(&self, request: Request<v1::SetCurrencyRequest>) -> Reply {
+        self.change(request, |message, _, _| {
+            let (code, dollar_micros) = (message.code.to_ascii_uppercase(), message.dollar_micros);
+            Ok(Command::Provider(ProviderCommand::SetCurrency { code, dollar_micros }))
+        })
+        .await
+    }
+
+    async fn confirm_provider(&self, request: Request<v1::ConfirmProviderRequest>) -> Reply {
+        self.change(request, |message, seen, _| {
+            let provider = known(seen, &message.provider)?.id;
+            Ok(Command::Provider(ProviderCommand::Confirm { provider }))
+        })
+        .await
+    }
+
+    async fn delete_provider(&self, request: Request<v1::DeleteProviderRequest>) -> Reply {
+        let message = request.get_ref();
+        if let Some(before) = self.answered_before(message).await? {
+            return Ok(before);
+        }
+        let abandon = self.check_deletion(message).await?;
+        self.change(request, |message, seen, _| {
+            let (state, row) = (seen.whole()?, known(seen, &message.provider)?);
+            // Before protocol 6 the state machine does not check this, and always abandons.
+            if !state.has(Feature::CheckedProviderDeletion) && !abandon {
+                state.expect_released(row)?;
+            }
+            let abandon = abandon && state.has(Feature::CheckedProviderDeletion);
+            Ok(Command::Provider(ProviderCommand::Delete { provider: row.id, abandon }))
+        })
+        .await
+    }
+
+    async fn upload_image(&self, request: Request<v1::UploadImageRequest>) -> Reply {
+        let message = request.into_inner();
+        let _place = self.uploads.take(&auth::caller()?)?;
+        let map = |called: &str, validate_only| {
+            let v1::UploadImageRequest { provider, region, image } = message.clone();
+            // No request id: an upload may last longer than those are remembered, and the same mapping changes nothing.
+            let mutation = Some(v1::Mutation { validate_only, ..Default::default() });
+            let called = called.to_owned();
+            self.map_image(Request::new(v1::MapImageRequest {
+                mutation,
+                provider,
+                region,
+                image,
+                called,
+            }))
+        };
+        // What could not be mapped is not uploaded.
+        map("it", true).await?;
+        let view = self.view(None).await?;
+        let row = known(&view, &message.provider)?;
+        let image = view.image("", &message.image)?;
+        let called = self.upload(view.whole()?, row, &message.region, image).await;
+        let called = called
+            .map_err(|why| errors::status(Code::FailedPrecondition, &why, "IMAGE_NOT_UPLOADED"))?;
+        map(&called, false).await
+    }
+
+    async fn list_offers(
+        &self,
+        request: Request<v1::ListOffersRequest>,
+    ) -> Reply<v1::ListOffersResponse> {
+        let message = request.into_inner();
+        let view = self.view(message.freshness.as_ref()).await?;
+        let (state, row) = (view.whole()?, known(&view, &message.provider)?);
+        let wanted = |region: &str| message.region.is_empty() || message.region == region;
+        let mut zones = state.hosts.values().filter_map(|host| host.zone());
+        if !zones.any(|zone| zone.provider == row.id && wanted(&zone.region)) {
+            return Err(errors::rejected(not_found("region", &message.region)));
+        }
+        let currency = state.currency();
+        let is_wanted = |region: &&Region| region.provider == row.id && wanted(&region.name);
+        let regions = state.regions.values().map(|region| &**region).filter(is_wanted);
+        let offers = regions.flat_map(|region| {
+            let large = region.offers.iter().filter(|offer| {
+                offer.vcpus >= message.vcpus && offer.memory_mib >= message.memory_mib
+            });
+            large.map(|offer| convert::provider::offer(row, &region.name, offer, &currency))
+        });
+        let mut offers: Vec<_> = offers.collect();
+        // What has no known price comes last.
+        offers.sort_by_key(|offer| (offer.price_micros_per_hour == 0, offer.price_micros_per_hour));
+        Ok(Response::new(v1::ListOffersResponse { offers }))
+    }
+}

@@ -1,0 +1,48 @@
+//! The key that encrypts secrets. Its recovery key is told once; what it encrypts, never.
+
+use domain::envelope::Command;
+use proto::{convert, v1, v1::secrets_server::Secrets};
+use tonic::{Request, Response};
+
+use crate::{
+    api::{Api, Reply, errors},
+    sealing::Sealer,
+};
+
+#[tonic::async_trait]
+impl Secrets for Api {
+    async fn get_data_key(&self, request: Request<v1::GetDataKeyRequest>) -> Reply<v1::DataKey> {
+        let view = self.view(request.into_inner().freshness.as_ref()).await?;
+        let state = view.whole()?;
+        let status = Sealer::new(&self.files.authority).status(state);
+        Ok(Response::new(convert::data_key::data_key(state, status)))
+    }
+
+    async fn create_data_key(
+        &self,
+        request: Request<v1::CreateDataKeyRequest>,
+    ) -> Reply<v1::CreateDataKeyResponse> {
+        let message = request.get_ref();
+        // The newest state: no secret in it may be left behind.
+        let view = self.view(None).await?;
+        let sealer = Sealer::new(&self.files.authority);
+        let (key, recovery_key) = sealer
+            .create_key(view.whole()?, message.replaces, message.discard_secrets)
+            .map_err(errors::rejected)?;
+        let created = self.change(request, |_, _, _| Ok(Command::DataKey(key.clone()))).await?;
+        // A repeated request is answered with the first one's key, whose recovery key nobody has any more.
+        let view = self.view(None).await?;
+        let is_shown = sealer.unlock(view.whole()?, &recovery_key).is_ok();
+        let recovery_key = if is_shown { recovery_key } else { String::new() };
+        let outcome = Some(created.into_inner());
+        Ok(Response::new(v1::CreateDataKeyResponse { outcome, recovery_key }))
+    }
+
+    async fn unlock_secrets(&self, request: Request<v1::UnlockSecretsRequest>) -> Reply {
+        self.change(request, |message, seen, _| {
+            let sealer = Sealer::new(&self.files.authority);
+            Ok(Command::DataKey(sealer.unlock(seen.whole()?, &message.recovery_key)?))
+        })
+        .await
+    }
+}

@@ -1,0 +1,109 @@
+//! Sessions of browsers, and who one is.
+
+mod sign_ins;
+
+use domain::{
+    credential::CredentialCommand,
+    envelope::Command,
+    rejected::{Reason, Rejected},
+    session::SessionCommand,
+};
+use proto::{convert, v1, v1::sessions_server::Sessions};
+use tonic::{Request, Response, Status, metadata::MetadataValue};
+
+use crate::api::{Api, Reply, auth, errors};
+
+/// An answer with a cookie.
+fn with_cookie<T>(answer: T, cookie: String) -> Reply<T> {
+    let mut response = Response::new(answer);
+    let cookie = MetadataValue::try_from(cookie);
+    let cookie = cookie.map_err(|error| Status::internal(error.to_string()))?;
+    response.metadata_mut().insert("set-cookie", cookie);
+    Ok(response)
+}
+
+#[tonic::async_trait]
+impl Sessions for Api {
+    async fn create_session(
+        &self,
+        request: Request<v1::CreateSessionRequest>,
+    ) -> Reply<v1::Session> {
+        // People paste it with the end of the line.
+        let ((credential, session), secret) =
+            self.gate.sign_in(request.get_ref().secret.trim()).await?;
+        let session = convert::session::session(&credential, session.as_deref());
+        with_cookie(session, auth::keep(Some(&secret)))
+    }
+
+    async fn get_session(&self, _: Request<v1::GetSessionRequest>) -> Reply<v1::Session> {
+        let (credential, session) = self.gate.own()?;
+        Ok(Response::new(convert::session::session(&credential, session.as_deref())))
+    }
+
+    async fn delete_session(
+        &self,
+        _: Request<v1::DeleteSessionRequest>,
+    ) -> Reply<v1::DeleteSessionResponse> {
+        let command = match (auth::caller()?.session, self.gate.own()?) {
+            (Some(session), _) => Command::Session(SessionCommand::End { session }),
+            (None, (row, _)) if row.login.is_some() => {
+                Command::Credential(CredentialCommand::SignOut { credential: row.id })
+            }
+            (None, _) => {
+                let message =
+                    "this request uses a credential and no session; `RevokeCredential` ends that";
+                return Err(errors::rejected(Rejected::new(Reason::NotFound, message)));
+            }
+        };
+        self.gate.propose(None, command).await?;
+        with_cookie(v1::DeleteSessionResponse {}, auth::keep(None))
+    }
+
+    async fn create_session_code(
+        &self,
+        _: Request<v1::CreateSessionCodeRequest>,
+    ) -> Reply<v1::SessionCode> {
+        let ((_, session), code) = self.gate.invite().await?;
+        let expires_at = session.map(|session| convert::time(session.ends_wall_ms));
+        Ok(Response::new(v1::SessionCode { code, expires_at: expires_at.unwrap_or_default() }))
+    }
+
+    async fn list_sign_ins(
+        &self,
+        _: Request<v1::ListSignInsRequest>,
+    ) -> Reply<v1::ListSignInsResponse> {
+        Ok(Response::new(v1::ListSignInsResponse { issuers: self.gate.issuers() }))
+    }
+
+    async fn begin_sign_in(
+        &self,
+        request: Request<v1::BeginSignInRequest>,
+    ) -> Reply<v1::BeginSignInResponse> {
+        let (url, away) = self.send_away(request.into_inner()).await?;
+        with_cookie(v1::BeginSignInResponse { url }, auth::send_away(&away))
+    }
+
+    async fn finish_sign_in(
+        &self,
+        request: Request<v1::FinishSignInRequest>,
+    ) -> Reply<v1::Session> {
+        let headers = request.metadata().clone().into_headers();
+        let ((credential, session), secret) = self.take_back(&headers, request.get_ref()).await?;
+        let session = convert::session::session(&credential, session.as_deref());
+        with_cookie(session, auth::keep(Some(&secret)))
+    }
+
+    async fn begin_device_sign_in(
+        &self,
+        request: Request<v1::BeginDeviceSignInRequest>,
+    ) -> Reply<v1::BeginDeviceSignInResponse> {
+        Ok(Response::new(self.make_code(request.into_inner()).await?))
+    }
+
+    async fn finish_device_sign_in(
+        &self,
+        request: Request<v1::FinishDeviceSignInRequest>,
+    ) -> Reply<v1::FinishDeviceSignInResponse> {
+        Ok(Response::new(self.look_at_code(&request.get_ref().ticket).await?))
+    }
+}

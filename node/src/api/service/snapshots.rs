@@ -1,0 +1,88 @@
+//! Snapshots of VMs.
+
+use domain::{
+    envelope::Command,
+    id::{OperationId, VmId},
+    name::Name,
+    snapshot::SnapshotCommand,
+};
+use proto::{convert, v1, v1::snapshots_server::Snapshots};
+use tonic::{Request, Response};
+
+use crate::api::{
+    Api, Reply, errors,
+    list::{Lazy, page},
+};
+
+impl Api {
+    async fn change_snapshot(
+        &self,
+        request: Request<v1::SnapshotRequest>,
+        command: impl Fn(VmId, Name, OperationId) -> SnapshotCommand + Send + Sync,
+    ) -> Reply {
+        let name =
+            convert::name("snapshot", &request.get_ref().snapshot).map_err(errors::rejected)?;
+        self.change(request, |message, seen, operation| {
+            let vm = seen.vm(&message.project, &message.vm)?.id;
+            Ok(Command::Snapshot(command(vm, name.clone(), operation)))
+        })
+        .await
+    }
+}
+
+#[tonic::async_trait]
+impl Snapshots for Api {
+    async fn create_snapshot(&self, request: Request<v1::CreateSnapshotRequest>) -> Reply {
+        let name = convert::name("name", &request.get_ref().name).map_err(errors::rejected)?;
+        self.change(request, |message, seen, operation| {
+            let vm = seen.vm(&message.project, &message.vm)?.id;
+            let (name, must_freeze) = (name.clone(), message.must_freeze);
+            Ok(Command::Snapshot(SnapshotCommand::Create { vm, name, must_freeze, operation }))
+        })
+        .await
+    }
+
+    async fn get_snapshot(&self, request: Request<v1::GetSnapshotRequest>) -> Reply<v1::Snapshot> {
+        let message = request.into_inner();
+        let view = self.view(message.freshness.as_ref()).await?;
+        let vm = view.vm(&message.project, &message.vm)?;
+        Ok(Response::new(view.show_snapshot(view.snapshot(vm, &message.snapshot)?)))
+    }
+
+    async fn list_snapshots(
+        &self,
+        request: Request<v1::ListSnapshotsRequest>,
+    ) -> Reply<v1::ListSnapshotsResponse> {
+        let message = request.into_inner();
+        let view = self.view(message.freshness.as_ref()).await?;
+        let project = view.project(&message.project)?;
+        let vms: Vec<_> = match message.vm.as_str() {
+            "-" => view.vms_from(&project, None).collect(),
+            one => vec![view.vm(&message.project, one)?],
+        };
+        let rows = vms.iter().flat_map(|vm| {
+            let rows = view.snapshots(vm);
+            rows.map(|row| {
+                Lazy::new(format!("{}\0{}", vm.name, row.name), || view.show_snapshot(row))
+            })
+        });
+        let scope = format!("{project}/{}", message.vm);
+        let (snapshots, next_page_token) =
+            page(message.page, "novacron.v1.Snapshot", &scope, rows)?;
+        let revision = view.revision();
+        Ok(Response::new(v1::ListSnapshotsResponse { snapshots, next_page_token, revision }))
+    }
+
+    async fn delete_snapshot(&self, request: Request<v1::SnapshotRequest>) -> Reply {
+        self.change_snapshot(request, |vm, name, _| SnapshotCommand::Delete { vm, name }).await
+    }
+
+    async fn roll_back_vm(&self, request: Request<v1::SnapshotRequest>) -> Reply {
+        self.change_snapshot(request, |vm, name, operation| SnapshotCommand::RollBack {
+            vm,
+            name,
+            operation,
+        })
+        .await
+    }
+}

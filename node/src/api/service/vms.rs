@@ -1,0 +1,289 @@
+//! VMs.
+
+mod act;
+mod adopt;
+mod console;
+mod list;
+mod plan;
+mod wanted;
+
+use domain::{
+    State,
+    envelope::Command,
+    host::Host,
+    id::{OperationId, VmId},
+    rejected::{Reason, Rejected},
+    vm::{SpecPatch, Vm, VmCommand, may_migrate},
+};
+use planner::place::Verdict;
+use proto::{
+    convert, v1,
+    v1::{vms_client::VmsClient, vms_server::Vms},
+};
+use tonic::{Request, Response};
+
+use super::hosts::host;
+use crate::api::{
+    Api, Reply,
+    change::{etag, mint, not_found},
+    errors,
+    relay::{Driven, pass_on, within},
+};
+
+const MESSAGE: &str = "novacron.v1.Vm";
+
+#[tonic::async_trait]
+impl Vms for Api {
+    async fn create_vm(&self, request: Request<v1::CreateVmRequest>) -> Reply {
+        let id: VmId = mint();
+        self.change(request, |message, seen, operation| {
+            let (project, start) = (seen.project(&message.project)?, !message.stopped);
+            let Some(from) = &message.from else {
+                let (name, spec) =
+                    seen.read_wanted(&project, &message.name, message.spec.clone())?;
+                let (vm, spec) = (id, spec.into());
+                return Ok(Command::Vm(VmCommand::Create {
+                    vm,
+                    project,
+                    name,
+                    spec,
+                    start,
+                    operation,
+                }));
+            };
+            let source = seen.vm(&message.project, &from.vm)?;
+            let snapshot = seen.snapshot(source, &from.snapshot)?;
+            let wanted = message.spec.clone().unwrap_or_else(|| convert::vm::spec(&snapshot.spec));
+            let (name, spec) = seen.read_wanted(&project, &message.name, Some(wanted))?;
+            let of = (source.id, snapshot.name.clone());
+            let (vm, spec) = (id, spec.into());
+            Ok(Command::Vm(VmCommand::Clone { vm, of, project, name, spec, start, operation }))
+        })
+        .await
+    }
+
+    async fn get_adoptable_vm(
+        &self,
+        request: Request<v1::GetAdoptableVmRequest>,
+    ) -> Reply<v1::AdoptableVm> {
+        self.adoptable_vm(request).await
+    }
+
+    async fn adopt_vm(&self, request: Request<v1::AdoptVmRequest>) -> Reply {
+        self.adopt(request).await
+    }
+
+    async fn get_vm(&self, request: Request<v1::GetVmRequest>) -> Reply<v1::Vm> {
+        let message = request.into_inner();
+        let view = self.view(message.freshness.as_ref()).await?;
+        Ok(Response::new(view.show_vm(view.vm(&message.project, &message.vm)?)))
+    }
+
+    async fn list_vms(&self, request: Request<v1::ListVmsRequest>) -> Reply<v1::ListVmsResponse> {
+        Ok(Response::new(self.list(request.into_inner()).await?))
+    }
+
+    async fn update_vm(&self, request: Request<v1::UpdateVmRequest>) -> Reply {
+        let spec =
+            convert::vm::read_spec(request.get_ref().spec.clone()).map_err(errors::rejected)?;
+        self.change(request, |message, seen, _| {
+            let vm = seen.vm(&message.project, &message.vm)?.id;
+            let patch = SpecPatch { whole: Some(Box::new(spec.clone())), ..SpecPatch::default() };
+            Ok(Command::Vm(VmCommand::Update {
+                vm,
+                patch: Box::new(patch),
+                etag: etag(message.etag),
+            }))
+        })
+        .await
+    }
+
+    async fn start_vm(&self, request: Request<v1::VmActionRequest>) -> Reply {
+        self.act(request, "start", |vm, operation| VmCommand::Start { vm, operation }).await
+    }
+
+    async fn stop_vm(&self, request: Request<v1::StopVmRequest>) -> Reply {
+        self.change(request, |message, seen, operation| {
+            let vm = seen.vm(&message.project, &message.vm)?.id;
+            Ok(Command::Vm(VmCommand::Stop { vm, force: message.force, operation }))
+        })
+        .await
+    }
+
+    async fn reboot_vm(&self, request: Request<v1::RebootVmRequest>) -> Reply {
+        let v1::RebootVmRequest { mutation, project, vm, force } = request.into_inner();
+        let name = if force { "reset" } else { "reboot" };
+        let request = Request::new(v1::VmActionRequest { mutation, project, vm });
+        self.act(request, name, |vm, operation| VmCommand::Reboot { vm, force, operation }).await
+    }
+
+    async fn pause_vm(&self, request: Request<v1::VmActionRequest>) -> Reply {
+        self.act(request, "pause", |vm, operation| VmCommand::Pause { vm, operation }).await
+    }
+
+    async fn resume_vm(&self, request: Request<v1::VmActionRequest>) -> Reply {
+        self.act(request, "resume", |vm, operation| VmCommand::Resume { vm, operation }).await
+    }
+
+    async fn act_on_vms(&self, request: Request<v1::ActOnVmsRequest>) -> Reply {
+        self.act_on_many(request).await
+    }
+
+    async fn get_console_log(
+        &self,
+        request: Request<v1::GetConsoleLogRequest>,
+    ) -> Reply<v1::ConsoleLog> {
+        self.console_log(request).await
+    }
+
+    async fn get_picture(&self, request: Request<v1::GetPictureRequest>) -> Reply<v1::Picture> {
+        self.picture(request).await
+    }
+
+    async fn create_ticket(&self, request: Request<v1::CreateTicketRequest>) -> Reply<v1::Ticket> {
+        self.ticket(request).await
+    }
+
+    async fn get_vm_usage(&self, request: Request<v1::GetVmUsageRequest>) -> Reply<v1::VmUsage> {
+        let message = request.get_ref();
+        let view = self.view(None).await?;
+        let instance = view.instance(view.vm(&message.project, &message.vm)?);
+        let Some(instance) = instance else { return Ok(Response::new(v1::VmUsage::default())) };
+        match self.driven(&view, instance.host, request.metadata())? {
+            Driven::Here(host) => {
+                let usage = within(host.driver.usage(instance.vm)).await?;
+                Ok(Response::new(v1::VmUsage {
+                    cpu_ns: usage.cpu_ns,
+                    memory_mib: usage.memory_mib,
+                    disk_read_bytes: usage.disk_read_bytes,
+                    disk_written_bytes: usage.disk_written_bytes,
+                    network_received_bytes: usage.network_received_bytes,
+                    network_sent_bytes: usage.network_sent_bytes,
+                }))
+            }
+            Driven::There(node) => pass_on!(node, VmsClient<_>, get_vm_usage, request),
+        }
+    }
+
+    async fn migrate_vm(&self, request: Request<v1::MigrateVmRequest>) -> Reply {
+        let (wish, priority) =
+            convert::vm::read_migration(request.get_ref()).map_err(errors::rejected)?;
+        self.change(request, |message, seen, operation| {
+            let row = seen.vm(&message.project, &message.vm)?;
+            let to = match message.host.as_str() {
+                "" => None,
+                text => {
+                    let state = seen.whole()?;
+                    let to = host(state, text).ok_or_else(|| not_found("host", text))?;
+                    expect_fit(state, row, to)?;
+                    Some(to.id)
+                }
+            };
+            Ok(Command::Vm(VmCommand::Migrate { vm: row.id, to, wish, priority, operation }))
+        })
+        .await
+    }
+
+    async fn move_vm_disks(&self, request: Request<v1::MoveVmDisksRequest>) -> Reply {
+        let pool = convert::pool(&request.get_ref().pool).map_err(errors::rejected)?;
+        self.change(request, |message, seen, operation| {
+            let vm = seen.vm(&message.project, &message.vm)?.id;
+            Ok(Command::Vm(VmCommand::MoveDisks { vm, pool: pool.clone(), operation }))
+        })
+        .await
+    }
+
+    async fn explain_vm(
+        &self,
+        request: Request<v1::ExplainVmRequest>,
+    ) -> Reply<v1::ExplainVmResponse> {
+        let message = request.into_inner();
+        let view = self.view(message.freshness.as_ref()).await?;
+        let (state, row) = (view.whole()?, view.vm(&message.project, &message.vm)?);
+        let only = match message.host.as_str() {
+            "" => None,
+            text => {
+                let found = host(state, text).map(|host| host.id);
+                Some(found.ok_or_else(|| errors::rejected(not_found("host", text)))?)
+            }
+        };
+        let verdicts = planner::place::verdicts(state, row).into_iter();
+        let verdicts = verdicts.filter(|verdict| only.is_none_or(|only| only == verdict.host));
+        let hosts = verdicts.filter_map(|verdict| show_verdict(state, verdict));
+        Ok(Response::new(v1::ExplainVmResponse {
+            message: convert::vm::trouble(state, row).unwrap_or_default(),
+            hosts: hosts.collect(),
+        }))
+    }
+
+    async fn plan_vms(&self, request: Request<v1::PlanVmsRequest>) -> Reply<v1::PlanVmsResponse> {
+        Ok(Response::new(self.plan(request.into_inner()).await?))
+    }
+
+    async fn delete_vm(&self, request: Request<v1::DeleteVmRequest>) -> Reply {
+        self.change(request, |message, seen, operation| {
+            let vm = seen.vm(&message.project, &message.vm)?.id;
+            Ok(Command::Vm(VmCommand::Delete { vm, etag: etag(message.etag), operation }))
+        })
+        .await
+    }
+}
+
+/// A verb whose message says nothing but the VM. The verb's name goes into the digest: the same
+/// request id for another verb is another request.
+#[derive(Clone, PartialEq, prost::Message)]
+struct Verb {
+    #[prost(string, tag = "1")]
+    name: String,
+    #[prost(string, tag = "2")]
+    project: String,
+    #[prost(string, tag = "3")]
+    vm: String,
+}
+
+impl Api {
+    async fn act(
+        &self,
+        request: Request<v1::VmActionRequest>,
+        verb: &str,
+        command: impl Fn(VmId, OperationId) -> VmCommand + Send + Sync,
+    ) -> Reply {
+        let v1::VmActionRequest { mutation, project, vm } = request.into_inner();
+        let verb = Verb { name: verb.to_owned(), project, vm };
+        self.change_as("novacron::api::vms::Verb", mutation, &verb, |verb, seen, operation| {
+            Ok(Command::Vm(command(seen.vm(&verb.project, &verb.vm)?.id, operation)))
+        })
+        .await
+    }
+}
+
+/// What a host is to a VM, as the API shows it.
+pub(super) fn show_verdict(state: &State, verdict: Verdict) -> Option<v1::HostVerdict> {
+    Some(v1::HostVerdict {
+        host: state.hosts.get(&verdict.host)?.name.to_string(),
+        here: verdict.here,
+        fits: verdict.refusals.is_empty(),
+        reasons: verdict.refusals,
+        free_ppm: u32::try_from(verdict.free_ppm).unwrap_or(u32::MAX),
+        rental: verdict.rental.map(|rental| convert::vm::rental(state, &rental)),
+    })
+}
+
+/// Refuses a target host that cannot take the VM: the migration would wait until somebody changes that. A host that is
+/// unreachable or away comes back by itself. What else is wrong with the migration is for the law to say.
+fn expect_fit(state: &State, vm: &Vm, to: &Host) -> Result<(), Rejected> {
+    let is_there = to.is_reachable() && state.away_for_ms(to.id).is_none();
+    if !is_there || may_migrate(state, vm).is_err() {
+        return Ok(());
+    }
+    let verdicts = planner::place::verdicts(state, vm).into_iter();
+    let mut unfit = verdicts.filter(|it| it.host == to.id && !it.here && !it.refusals.is_empty());
+    match unfit.next() {
+        Some(verdict) => {
+            let why = verdict.refusals.join(", ");
+            let message = format!("host {} cannot run VM {}: {why}", to.name, vm.name);
+            Err(Rejected::new(Reason::HostUnfit, message))
+        }
+        None => Ok(()),
+    }
+}

@@ -1,0 +1,174 @@
+//! VMs that were on a host, or at a provider, before the cluster knew them.
+
+use actors::LocalHost;
+use domain::{
+    State,
+    envelope::Command,
+    host::Host,
+    id::OperationId,
+    image::ImageCommand,
+    name::Name,
+    rejected::{Reason, Rejected, Violation},
+    vm::{Adoption, Desired, VmCommand},
+};
+use drivers::{ADOPTED, Adoptable, ErrorKind};
+use proto::{convert, v1, v1::vms_client::VmsClient};
+use tonic::{Code, Request, Response, Status};
+
+use super::Api;
+use crate::api::{
+    Reply,
+    change::{answer, mint, not_found},
+    errors::{self, Refused},
+    relay::{Driven, pass_on, within},
+    service::hosts::host,
+    visible::Visible,
+};
+
+fn known<'a>(seen: &'a Visible, text: &str) -> Result<&'a Host, Refused> {
+    host(seen.whole()?, text).ok_or_else(|| not_found("host", text).into())
+}
+
+impl Api {
+    pub(super) async fn adoptable_vm(
+        &self,
+        request: Request<v1::GetAdoptableVmRequest>,
+    ) -> Reply<v1::AdoptableVm> {
+        let view = self.view(None).await?;
+        let message = request.get_ref();
+        let row = known(&view, &message.host)?;
+        match self.driven(&view, row.id, request.metadata())? {
+            Driven::Here(local) => {
+                let found = look(&local, &message.domain).await?;
+                Ok(Response::new(show(price(view.whole()?, row, found))))
+            }
+            Driven::There(node) => pass_on!(node, VmsClient<_>, get_adoptable_vm, request),
+        }
+    }
+
+    pub(super) async fn adopt(&self, request: Request<v1::AdoptVmRequest>) -> Reply {
+        let view = self.view(None).await?;
+        let row = known(&view, &request.get_ref().host)?;
+        match self.driven(&view, row.id, request.metadata())? {
+            Driven::Here(local) => self.adopt_here(&local, request).await,
+            Driven::There(node) => pass_on!(node, VmsClient<_>, adopt_vm, request),
+        }
+    }
+
+    async fn adopt_here(&self, local: &LocalHost, request: Request<v1::AdoptVmRequest>) -> Reply {
+        let message = request.get_ref();
+        // Whoever asks again finds no such domain any more.
+        if let Some(outcome) = self.answered_before(message).await? {
+            return Ok(outcome);
+        }
+        let mut view = self.view(None).await?;
+        let found = look(local, &message.domain).await?;
+        let found = match view.whole()?.hosts.get(&local.id) {
+            Some(host) => price(view.whole()?, host, found),
+            None => found,
+        };
+        expect_whole(&found, message.accept_losses).map_err(errors::rejected)?;
+        let instance = mint();
+        let command = |message: &v1::AdoptVmRequest, seen: &Visible, operation: OperationId| {
+            let name = if message.name.is_empty() { &found.name } else { &message.name };
+            Ok(Command::Vm(VmCommand::Adopt(Box::new(Adoption {
+                vm: found.vm,
+                project: seen.project(&message.project)?,
+                name: convert::name("name", name)?,
+                spec: found.spec.clone().into(),
+                macs: found.macs.clone(),
+                desired: found.desired,
+                host: local.id,
+                instance,
+                operation,
+            }))))
+        };
+        if view.whole()?.image_named(&found.spec.image).is_none() {
+            let image = image(found.spec.image.clone());
+            if message.mutation.as_ref().is_some_and(|mutation| mutation.validate_only) {
+                view.try_out(None, image).map_err(errors::rejected)?;
+                let adopt = command(message, &view, mint()).map_err(errors::rejected)?;
+                return view.try_out(None, adopt).map(answer).map_err(errors::rejected);
+            }
+            match self.gate.propose(None, image).await {
+                // Somebody else was faster.
+                Err(refused) if refused.code() == Code::AlreadyExists => {}
+                made => drop(made?),
+            }
+        }
+        self.change(request, command).await
+    }
+}
+
+/// What a domain that is not ours would be as a VM.
+async fn look(local: &LocalHost, domain: &str) -> Result<Adoptable, Status> {
+    let looked = async {
+        match local.driver.adoptable(domain).await {
+            Err(error) if error.kind == ErrorKind::NotFound => Ok(None),
+            found => found.map(Some),
+        }
+    };
+    let found = within(looked).await?;
+    found.ok_or_else(|| errors::rejected(not_found("domain that can be adopted,", domain)))
+}
+
+/// Adds what a machine of a provider costs. That is the most that the VM may cost, until somebody changes it.
+fn price(state: &State, host: &Host, mut found: Adoptable) -> Adoptable {
+    let Some(rent) = &mut found.spec.rent else { return found };
+    let machine = rent.machine.as_deref().unwrap_or_default();
+    match state.offer_like(host, machine) {
+        Some((price, _)) => rent.price_max_micros_per_hour = price,
+        None => found.obstacles.push(format!(
+            "the price of machine type {machine} is not known; set it with `novacron price set`"
+        )),
+    }
+    found
+}
+
+/// Refuses what cannot be adopted as it is, and what would lose something without a word.
+fn expect_whole(found: &Adoptable, accepts_losses: bool) -> Result<(), Rejected> {
+    let name = &found.name;
+    if !found.obstacles.is_empty() {
+        let message = format!("{name} cannot be adopted: {}", found.obstacles.join("; "));
+        return Err(Rejected::new(Reason::VmState, message));
+    }
+    if accepts_losses || found.lost.is_empty() {
+        return Ok(());
+    }
+    let message = format!(
+        "must be true, since the VM would not have all that {name} has: {}",
+        found.lost.join("; ")
+    );
+    Rejected::unless_empty(vec![Violation::new("accept_losses", message)])
+}
+
+/// The image of all that were adopted. Their disks were there before them.
+fn image(name: Name) -> Command {
+    Command::Image(ImageCommand::Create {
+        image: mint(),
+        name,
+        project: None,
+        files: Vec::new(),
+        disk_mib: 0,
+        origin: format!("{ADOPTED} VMs: their disks come from no image"),
+        holder: None,
+    })
+}
+
+fn show(found: Adoptable) -> v1::AdoptableVm {
+    v1::AdoptableVm {
+        uuid: found.vm.to_string(),
+        name: found.name,
+        phase: match found.desired {
+            Desired::Running => "running",
+            Desired::Paused => "paused",
+            Desired::Stopped | Desired::Killed => "stopped",
+        }
+        .to_owned(),
+        spec: Some(convert::vm::spec(&found.spec)),
+        macs: found.macs.iter().map(ToString::to_string).collect(),
+        disks: found.disks,
+        lost: found.lost,
+        obstacles: found.obstacles,
+    }
+}

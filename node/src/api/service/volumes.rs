@@ -1,0 +1,105 @@
+//! Volumes.
+
+use domain::{envelope::Command, id::VolumeId, name::Name, volume::VolumeCommand};
+use proto::{convert, v1, v1::volumes_server::Volumes};
+use tonic::{Request, Response};
+
+use crate::api::{
+    Api, Reply,
+    change::{etag, mint},
+    errors,
+    list::{Lazy, page},
+};
+
+#[tonic::async_trait]
+impl Volumes for Api {
+    async fn create_volume(&self, request: Request<v1::CreateVolumeRequest>) -> Reply {
+        let message = request.get_ref();
+        let name = convert::name("name", &message.name).map_err(errors::rejected)?;
+        let pool = convert::pool(&message.pool).map_err(errors::rejected)?;
+        let id: VolumeId = mint();
+        self.change(request, |message, seen, _| {
+            Ok(Command::Volume(VolumeCommand::Create {
+                volume: id,
+                project: seen.project(&message.project)?,
+                name: name.clone(),
+                size_mib: message.size_mib,
+                pool: pool.clone(),
+                goes_with_vm: message.delete_with_vm,
+            }))
+        })
+        .await
+    }
+
+    async fn get_volume(&self, request: Request<v1::GetVolumeRequest>) -> Reply<v1::Volume> {
+        let message = request.into_inner();
+        let view = self.view(message.freshness.as_ref()).await?;
+        Ok(Response::new(view.show_volume(view.volume(&message.project, &message.volume)?)))
+    }
+
+    async fn list_volumes(
+        &self,
+        request: Request<v1::ListVolumesRequest>,
+    ) -> Reply<v1::ListVolumesResponse> {
+        let message = request.into_inner();
+        let view = self.view(message.freshness.as_ref()).await?;
+        let projects: Vec<Name> = match message.project.as_str() {
+            "-" => view.projects().map(|project| project.name.clone()).collect(),
+            one => vec![view.project(one)?],
+        };
+        let rows = projects.iter().flat_map(|project| view.volumes(project)).map(|row| {
+            Lazy::new(format!("{}\0{}", row.project, row.name), || view.show_volume(row))
+        });
+        let (volumes, next_page_token) =
+            page(message.page, "novacron.v1.Volume", &message.project, rows)?;
+        let revision = view.revision();
+        Ok(Response::new(v1::ListVolumesResponse { volumes, next_page_token, revision }))
+    }
+
+    async fn update_volume(&self, request: Request<v1::UpdateVolumeRequest>) -> Reply {
+        self.change(request, |message, seen, _| {
+            let volume = seen.volume(&message.project, &message.volume)?.id;
+            Ok(Command::Volume(VolumeCommand::Update {
+                volume,
+                size_mib: message.size_mib,
+                goes_with_vm: message.delete_with_vm,
+                etag: etag(message.etag),
+            }))
+        })
+        .await
+    }
+
+    async fn delete_volume(&self, request: Request<v1::DeleteVolumeRequest>) -> Reply {
+        self.change(request, |message, seen, _| {
+            let volume = seen.volume(&message.project, &message.volume)?.id;
+            Ok(Command::Volume(VolumeCommand::Delete { volume, etag: etag(message.etag) }))
+        })
+        .await
+    }
+
+    async fn attach_volume(&self, request: Request<v1::AttachVolumeRequest>) -> Reply {
+        self.change(request, |message, seen, operation| {
+            let volume = seen.volume(&message.project, &message.volume)?.id;
+            let vm = seen.vm(&message.project, &message.vm)?.id;
+            Ok(Command::Volume(VolumeCommand::Attach { volume, vm, operation }))
+        })
+        .await
+    }
+
+    async fn detach_volume(&self, request: Request<v1::DetachVolumeRequest>) -> Reply {
+        self.change(request, |message, seen, operation| {
+            let volume = seen.volume(&message.project, &message.volume)?.id;
+            Ok(Command::Volume(VolumeCommand::Detach { volume, operation }))
+        })
+        .await
+    }
+
+    async fn move_volume(&self, request: Request<v1::MoveVolumeRequest>) -> Reply {
+        let pool = convert::pool(&request.get_ref().pool).map_err(errors::rejected)?;
+        self.change(request, |message, seen, operation| {
+            let volume = seen.volume(&message.project, &message.volume)?.id;
+            Ok(Command::Volume(VolumeCommand::Move { volume, pool: pool.clone(), operation }))
+        })
+        .await
+    }
+}
