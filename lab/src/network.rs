@@ -19,7 +19,7 @@ use anyhow::{Context, Result, anyhow, bail, ensure};
 use rustix::thread::{LinkNameSpaceType, UnshareFlags, move_into_link_name_space, unshare_unsafe};
 use tokio::sync::oneshot;
 
-use crate::{fault::late::Late, pki::Pki, programs};
+use crate::{fault::late::PacketDelay, pki::Pki, programs};
 
 /// Why this machine cannot have such networks, if it cannot.
 ///
@@ -233,8 +233,8 @@ impl Network {
     }
 
     /// Makes what other hosts send to a host late, by a time up to `most`.
-    pub(crate) fn make_late(&self, host: usize, most: Duration) -> Result<Late> {
-        Late::begin(self.hosts[host].clone(), most)
+    pub(crate) fn make_late(&self, host: usize, most: Duration) -> Result<PacketDelay> {
+        PacketDelay::begin(self.hosts[host].clone(), most)
     }
 
     /// Lets a host send so much at most, kbit/s.

@@ -9,7 +9,7 @@ use anyhow::Result;
 use drivers::simulator::{self, Execution};
 
 use crate::node::Node;
-use witness::Witness;
+use witness::ExecutionHistory;
 
 /// Where hosts write it down, each with its name.
 #[derive(Clone, Debug)]
@@ -63,7 +63,7 @@ impl HostRecords {
             }));
         }
         let directories: Vec<_> = self.real.iter().map(|(_, directory)| &**directory).collect();
-        for (vm, witness) in Witness::read_all(&directories)? {
+        for (vm, witness) in ExecutionHistory::read_all(&directories)? {
             for (number, (host, _)) in self.real.iter().enumerate() {
                 let there = witness.intervals.iter().filter(|interval| interval.host == number);
                 let executions = there.map(|interval| Execution {

@@ -2,7 +2,7 @@
 
 use anyhow::{Context, Result};
 use async_trait::async_trait;
-use lab::{TamperedSyncs, Tampering};
+use lab::{SyncFault, TamperedSyncs};
 
 use super::{Fault, Proof, Site};
 
@@ -15,7 +15,7 @@ pub(super) struct FailingDisk {
 impl Fault for FailingDisk {
     async fn strike(&mut self, site: &mut Site) -> Result<Vec<usize>> {
         let Some(victim) = site.take() else { return Ok(Vec::new()) };
-        self.victim = Some((victim, site.cluster.tamper_with_syncs(victim, Tampering::Fail)?));
+        self.victim = Some((victim, site.cluster.tamper_with_syncs(victim, SyncFault::Fail)?));
         Ok(vec![victim])
     }
 

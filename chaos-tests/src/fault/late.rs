@@ -12,7 +12,7 @@ const MOST_MS: std::ops::RangeInclusive<u64> = 50..=800;
 
 #[derive(Default)]
 pub(super) struct Late {
-    late: Option<lab::Late>,
+    late: Option<lab::PacketDelay>,
 }
 
 #[async_trait]

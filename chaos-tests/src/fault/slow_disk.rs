@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use anyhow::{Context, Result};
 use async_trait::async_trait;
-use lab::{TamperedSyncs, Tampering};
+use lab::{SyncFault, TamperedSyncs};
 
 use super::{Fault, Proof, Site};
 
@@ -18,7 +18,7 @@ impl Fault for SlowDisk {
     async fn strike(&mut self, site: &mut Site) -> Result<Vec<usize>> {
         let Some(victim) = site.take() else { return Ok(Vec::new()) };
         let by = Duration::from_millis(site.random.u64(50..500));
-        self.victim = Some((victim, site.cluster.tamper_with_syncs(victim, Tampering::Delay(by))?));
+        self.victim = Some((victim, site.cluster.tamper_with_syncs(victim, SyncFault::Delay(by))?));
         Ok(vec![victim])
     }
 

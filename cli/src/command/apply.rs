@@ -40,7 +40,7 @@ pub struct Apply {
 const AT_A_TIME: usize = 64;
 
 /// A VM as it is to be, beside what it is.
-struct Aim {
+struct DesiredVm {
     project: String,
     name: String,
     /// The VM, as it was when the spec was made from it; none if there is none.
@@ -48,8 +48,8 @@ struct Aim {
     spec: v1::VmSpec,
 }
 
-impl Aim {
-    async fn of(session: &Session, wanted: Wanted) -> Result<Aim> {
+impl DesiredVm {
+    async fn of(session: &Session, wanted: Wanted) -> Result<DesiredVm> {
         let old = match vm::get(session, &wanted.project, &wanted.name).await {
             Ok(vm) => Some(vm),
             Err(error) if crate::exit_code(&error) == 4 => None,
@@ -60,7 +60,7 @@ impl Aim {
             return Err(Exit::Usage(text).into());
         }
         let spec = wanted.spec(old.as_ref().and_then(|vm| vm.spec.as_ref()))?;
-        Ok(Aim { project: wanted.project, name: wanted.name, old, spec })
+        Ok(DesiredVm { project: wanted.project, name: wanted.name, old, spec })
     }
 
     fn wanted(&self) -> v1::WantedVm {
@@ -70,15 +70,15 @@ impl Aim {
 }
 
 /// What the file means for the VMs that there are, and what would come of each.
-async fn planned(session: &Session, apply: &Apply) -> Result<Vec<(Aim, v1::PlannedVm)>> {
+async fn planned(session: &Session, apply: &Apply) -> Result<Vec<(DesiredVm, v1::PlannedVm)>> {
     let wanted = stream::iter(manifest::read(&apply.file, &apply.project.of(session))?);
-    let aims = wanted.map(|wanted| Aim::of(session, wanted)).buffered(AT_A_TIME);
-    let aims: Vec<Aim> = aims.try_collect().await?;
+    let aims = wanted.map(|wanted| DesiredVm::of(session, wanted)).buffered(AT_A_TIME);
+    let aims: Vec<DesiredVm> = aims.try_collect().await?;
     let new = aims.iter().filter(|aim| aim.old.is_none());
     let new: Vec<_> = new.map(|aim| (aim.project.as_str(), aim.name.as_str(), &aim.spec)).collect();
     vm::identity::warn_of_duplicates(session, &new).await?;
     let mut planned = Vec::new();
-    for vms in calls(aims.iter().map(Aim::wanted))? {
+    for vms in calls(aims.iter().map(DesiredVm::wanted))? {
         let request = v1::PlanVmsRequest { vms, freshness: None };
         planned.extend(call!(session, VmsClient<_>, plan_vms, request).await?.vms);
     }
@@ -144,9 +144,9 @@ pub(crate) async fn run(session: &Session, apply: Apply) -> Result<()> {
     }
     let changes = session.client.changes();
     let asked = stream::iter(differ).map(|aim| one(session, &changes, aim));
-    let asked: Vec<Asked> = asked.buffered(AT_A_TIME).collect().await;
+    let asked: Vec<ApplyResult> = asked.buffered(AT_A_TIME).collect().await;
     let mut failed = Vec::new();
-    for Asked { name, done, outcome } in asked {
+    for ApplyResult { name, done, outcome } in asked {
         let settled = match outcome {
             Ok(outcome) => session.settle_vm(&name, done, &outcome).await,
             Err(error) => Err(error),
@@ -170,14 +170,14 @@ pub(crate) async fn run(session: &Session, apply: Apply) -> Result<()> {
 }
 
 /// What was asked for, and the answer.
-struct Asked {
+struct ApplyResult {
     name: String,
     done: &'static str,
     outcome: Result<v1::Outcome>,
 }
 
 /// Asks for one of them.
-async fn one(session: &Session, changes: &Changes, aim: Aim) -> Asked {
+async fn one(session: &Session, changes: &Changes, aim: DesiredVm) -> ApplyResult {
     let (name, done) = (aim.name.clone(), if aim.old.is_none() { "created" } else { "updated" });
     let outcome = ask(session, changes, aim).await;
     if let Ok(outcome) = &outcome {
@@ -185,11 +185,11 @@ async fn one(session: &Session, changes: &Changes, aim: Aim) -> Asked {
         session.pending.add(operation, goes_on(&what, "accepted", operation));
     }
     let outcome = outcome.with_context(|| format!("VM {name}"));
-    Asked { name, done, outcome }
+    ApplyResult { name, done, outcome }
 }
 
-async fn ask(session: &Session, changes: &Changes, aim: Aim) -> Result<v1::Outcome> {
-    let Aim { project, name, old, spec } = aim;
+async fn ask(session: &Session, changes: &Changes, aim: DesiredVm) -> Result<v1::Outcome> {
+    let DesiredVm { project, name, old, spec } = aim;
     let (mutation, spec) = (session.client.mutation().await?, Some(spec));
     let change = match old {
         None => {

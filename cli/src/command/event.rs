@@ -38,12 +38,12 @@ pub struct List {
     #[arg(short, long)]
     follow: bool,
     #[command(flatten)]
-    about: About,
+    about: EventFilter,
 }
 
 /// What events are about, and who asked for it.
 #[derive(Args, Clone, Debug, Default)]
-struct About {
+struct EventFilter {
     /// Only events about one object, such as `vm=web` or `host=h1`.
     #[arg(short = 'l', long, value_name = "KIND=NAME", value_parser = object)]
     selector: Option<(String, String)>,
@@ -69,7 +69,7 @@ fn object(text: &str) -> Result<(String, String), String> {
     }
 }
 
-impl About {
+impl EventFilter {
     fn kinds(&self) -> Vec<String> {
         match &self.selector {
             Some((kind, _)) if self.kind.is_empty() => vec![kind.clone()],
@@ -173,7 +173,7 @@ mod tests {
     #[derive(Parser)]
     struct Flags {
         #[command(flatten)]
-        about: About,
+        about: EventFilter,
     }
 
     #[test]

@@ -19,7 +19,7 @@ use crate::{
 
 /// How a lock is asked for.
 #[derive(Clone, Debug, Args)]
-pub struct Wish {
+pub struct LockRequest {
     /// The name of the lock. It is created when it is first acquired.
     name: String,
     #[command(flatten)]
@@ -51,7 +51,7 @@ pub struct Held {
 #[derive(Clone, Debug, Subcommand)]
 pub enum Verb {
     /// Acquire a lock, and print its fencing token.
-    Acquire(Wish),
+    Acquire(LockRequest),
     /// Renew a lock before it expires.
     Renew(Held),
     /// Release a lock.
@@ -63,7 +63,7 @@ pub enum Verb {
     #[command(after_help = "Example:\n  novacron lock run backup --wait 600 -- ./backup.sh")]
     Run {
         #[command(flatten)]
-        wish: Wish,
+        wish: LockRequest,
         /// The command to run, with its arguments.
         #[arg(last = true, required = true)]
         command: Vec<String>,
@@ -151,7 +151,7 @@ async fn request(session: &Session, held: &Held) -> Result<v1::HeldLockRequest, 
 }
 
 /// Asks until the lock is held; the answer is the fence.
-async fn acquire(session: &Session, wish: &Wish) -> Result<u64> {
+async fn acquire(session: &Session, wish: &LockRequest) -> Result<u64> {
     let owner = match wish.owner.as_str() {
         "" => format!(
             "{}:{}",
@@ -182,7 +182,7 @@ async fn renew(session: &Session, held: &Held) -> Result<v1::Outcome, client::Er
     call!(session, LocksClient<_>, renew_lock, request).await
 }
 
-async fn run_under(session: &Session, wish: Wish, command: Vec<String>) -> Result<()> {
+async fn run_under(session: &Session, wish: LockRequest, command: Vec<String>) -> Result<()> {
     let fence = acquire(session, &wish).await?;
     let held = Held { name: wish.name.clone(), fence, project: wish.project.clone() };
     // When it was granted within that wait nobody knows; a renewal counts from before it was asked.

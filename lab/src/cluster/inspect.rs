@@ -7,7 +7,7 @@ use anyhow::Result;
 use super::Cluster;
 use crate::{
     hypervisor::Hypervisor,
-    records::{HostRecords, ledger::Ledger, witness::Witness},
+    records::{HostRecords, ledger::Ledger, witness::ExecutionHistory},
 };
 
 impl Cluster {
@@ -53,10 +53,10 @@ impl Cluster {
     ///
     /// # Errors
     /// When a record is damaged.
-    pub fn witness(&self, vm: &str) -> Result<Witness> {
+    pub fn witness(&self, vm: &str) -> Result<ExecutionHistory> {
         let hypervisors = self.nodes.iter().filter_map(|node| node.hypervisor.as_ref());
         let hosts: Vec<&Path> = hypervisors.map(Hypervisor::directory).collect();
-        Witness::read(&hosts, vm)
+        ExecutionHistory::read(&hosts, vm)
     }
 
     /// What a VM's guest wrote to the disk that all hosts share.

@@ -4,7 +4,7 @@ use anyhow::Result;
 
 use super::{
     damage::{self, Flipped},
-    syncs::{TamperedSyncs, Tampering},
+    syncs::{SyncFault, TamperedSyncs},
 };
 use crate::{cluster::Cluster, disk::Waiting};
 
@@ -13,7 +13,7 @@ impl Cluster {
     ///
     /// # Errors
     /// When the node does not run, or nobody can stand between it and the system.
-    pub fn tamper_with_syncs(&self, node: usize, how: Tampering) -> Result<TamperedSyncs> {
+    pub fn tamper_with_syncs(&self, node: usize, how: SyncFault) -> Result<TamperedSyncs> {
         TamperedSyncs::begin(self.nodes[node].pid()?, how, &self.nodes[node].directory)
     }
 

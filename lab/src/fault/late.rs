@@ -36,7 +36,8 @@ const PATIENCE: Duration = Duration::from_secs(5);
 /// The reason in a sentence.
 pub fn is_possible() -> Result<(), String> {
     crate::programs::require(&["iptables"])?;
-    let tried = Space::make().and_then(|space| Late::begin(Arc::new(space), Duration::ZERO)?.end());
+    let tried =
+        Space::make().and_then(|space| PacketDelay::begin(Arc::new(space), Duration::ZERO)?.end());
     tried.map(drop).map_err(|error| format!("packets cannot be late here: {error:#}"))
 }
 
@@ -51,14 +52,14 @@ pub struct Lateness {
 
 /// What other hosts send to a host is late, until this ends.
 #[derive(Debug)]
-pub struct Late {
+pub struct PacketDelay {
     stop: Arc<AtomicBool>,
     worker: Option<JoinHandle<Result<Lateness>>>,
 }
 
-impl Late {
+impl PacketDelay {
     /// Delays each packet by a time up to `most`.
-    pub(crate) fn begin(space: Arc<Space>, most: Duration) -> Result<Late> {
+    pub(crate) fn begin(space: Arc<Space>, most: Duration) -> Result<PacketDelay> {
         let stop = Arc::new(AtomicBool::new(false));
         let (ready, is_ready) = mpsc::channel();
         let (stopped, mut random) = (stop.clone(), fastrand::Rng::new());
@@ -93,7 +94,7 @@ impl Late {
             Ok(held.lateness)
         };
         let worker = std::thread::Builder::new().name("lab-late".to_owned()).spawn(work)?;
-        let mut late = Late { stop, worker: Some(worker) };
+        let mut late = PacketDelay { stop, worker: Some(worker) };
         if is_ready.recv_timeout(PATIENCE).is_err() {
             late.finish()?;
             return Err(anyhow!("the kernel hands no packets over"));
@@ -116,7 +117,7 @@ impl Late {
     }
 }
 
-impl Drop for Late {
+impl Drop for PacketDelay {
     fn drop(&mut self) {
         self.stop.store(true, Ordering::Relaxed);
     }
@@ -202,7 +203,7 @@ impl Held {
 mod tests {
     use std::{process::Command, sync::Arc, time::Duration};
 
-    use super::{Late, is_possible};
+    use super::{PacketDelay, is_possible};
     use crate::network::Space;
 
     /// A node that is started meanwhile has the socket as well, and lives on.
@@ -215,7 +216,7 @@ mod tests {
         let space = Arc::new(Space::make().unwrap());
         let mut started = Vec::new();
         for _ in 0..2 {
-            let late = Late::begin(space.clone(), Duration::from_millis(1)).unwrap();
+            let late = PacketDelay::begin(space.clone(), Duration::from_millis(1)).unwrap();
             started.push(Command::new("sleep").arg("60").spawn().unwrap());
             late.end().unwrap();
         }

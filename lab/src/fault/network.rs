@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use anyhow::{Context, Result};
 
-use super::late::Late;
+use super::late::PacketDelay;
 use crate::{cluster::Cluster, network::Network};
 
 impl Cluster {
@@ -80,7 +80,7 @@ impl Cluster {
     ///
     /// # Errors
     /// As [`Cluster::cut`], or when the kernel hands no packets over.
-    pub fn make_late(&self, node: usize, most: Duration) -> Result<Late> {
+    pub fn make_late(&self, node: usize, most: Duration) -> Result<PacketDelay> {
         self.network()?.make_late(node, most)
     }
 

@@ -14,18 +14,18 @@ use crate::programs;
 
 /// What becomes of syncs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Tampering {
+pub enum SyncFault {
     /// They fail with EIO.
     Fail,
     /// Each takes so much longer.
     Delay(Duration),
 }
 
-impl Tampering {
+impl SyncFault {
     fn injection(self) -> String {
         match self {
-            Tampering::Fail => "error=EIO".to_owned(),
-            Tampering::Delay(by) => format!("delay_exit={}", by.as_micros()),
+            SyncFault::Fail => "error=EIO".to_owned(),
+            SyncFault::Delay(by) => format!("delay_exit={}", by.as_micros()),
         }
     }
 }
@@ -50,7 +50,7 @@ const PATIENCE: Duration = Duration::from_secs(60);
 const DETACH: Duration = Duration::from_secs(2);
 
 impl TamperedSyncs {
-    pub(crate) fn begin(pid: u32, how: Tampering, directory: &Path) -> Result<TamperedSyncs> {
+    pub(crate) fn begin(pid: u32, how: SyncFault, directory: &Path) -> Result<TamperedSyncs> {
         let record = directory.join("tampered-syncs");
         let _ = std::fs::remove_file(&record);
         let tracer = Command::new("strace")

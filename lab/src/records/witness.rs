@@ -34,7 +34,7 @@ impl Interval {
 
 /// All the times in which a VM's guest was executed, in their order.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Witness {
+pub struct ExecutionHistory {
     /// In the order in which they began.
     pub intervals: Vec<Interval>,
     /// The processes that were made for it, also those that never executed it: the host of each, and when it
@@ -57,22 +57,22 @@ struct Record {
     changes: Vec<Change>,
 }
 
-impl Witness {
+impl ExecutionHistory {
     /// Reads what the hosts that lie in these directories have of a VM's guest.
-    pub(crate) fn read(hosts: &[&Path], vm: &str) -> Result<Witness> {
-        Ok(Witness::read_those(hosts, |of| of == vm)?.remove(vm).unwrap_or_default())
+    pub(crate) fn read(hosts: &[&Path], vm: &str) -> Result<ExecutionHistory> {
+        Ok(ExecutionHistory::read_those(hosts, |of| of == vm)?.remove(vm).unwrap_or_default())
     }
 
     /// Reads what the hosts that lie in these directories have of all guests, by their VMs.
-    pub(crate) fn read_all(hosts: &[&Path]) -> Result<BTreeMap<String, Witness>> {
-        Witness::read_those(hosts, |_| true)
+    pub(crate) fn read_all(hosts: &[&Path]) -> Result<BTreeMap<String, ExecutionHistory>> {
+        ExecutionHistory::read_those(hosts, |_| true)
     }
 
     fn read_those(
         hosts: &[&Path],
         wanted: impl Fn(&str) -> bool,
-    ) -> Result<BTreeMap<String, Witness>> {
-        let mut all: BTreeMap<String, Witness> = BTreeMap::new();
+    ) -> Result<BTreeMap<String, ExecutionHistory>> {
+        let mut all: BTreeMap<String, ExecutionHistory> = BTreeMap::new();
         for (host, directory) in hosts.iter().enumerate() {
             let ends = std::fs::read_to_string(qemu::ends(directory))?;
             for file in std::fs::read_dir(qemu::records(directory))? {
@@ -205,7 +205,7 @@ mod tests {
     use super::*;
 
     /// What these records of processes say: `HOST PID ENDED` and a line for each change, `+AT` or `-AT`.
-    fn witness(records: &[(usize, i32, Option<u64>, &[i64])]) -> Result<Witness> {
+    fn witness(records: &[(usize, i32, Option<u64>, &[i64])]) -> Result<ExecutionHistory> {
         let mut intervals = Vec::new();
         for (host, pid, ended_us, changes) in records {
             let changes = changes.iter();
@@ -215,7 +215,7 @@ mod tests {
             intervals.extend(record.intervals(*ended_us)?);
         }
         intervals.sort_unstable();
-        Ok(Witness { intervals, processes: Vec::new() })
+        Ok(ExecutionHistory { intervals, processes: Vec::new() })
     }
 
     #[test]

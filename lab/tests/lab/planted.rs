@@ -98,7 +98,7 @@ async fn a_late_call_is_refused() {
 }
 
 /// A call that was made before its guest ran elsewhere, and is carried out after.
-struct Late {
+struct PacketDelay {
     guest: Traveller,
     /// The number of the host that it was made on.
     home: usize,
@@ -109,7 +109,7 @@ struct Late {
 /// Has a driver start a guest that runs elsewhere by then. The call hangs in libvirt from before its QEMU is
 /// made, which a guard would end, until after its host holds a lease again, so that no guard ends anything. The
 /// driver goes on with it whoever made it is gone.
-async fn call_late(cluster: &Cluster) -> Late {
+async fn call_late(cluster: &Cluster) -> PacketDelay {
     const NAME: &str = "web";
     let client = cluster.client().unwrap();
     await_guarded(&client).await;
@@ -131,7 +131,7 @@ async fn call_late(cluster: &Cluster) -> Late {
     await_guarded(&client).await;
     let since_1970 = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap();
     cluster.release_networks(home).unwrap();
-    Late { guest, home, went_on_us: u64::try_from(since_1970.as_micros()).unwrap() }
+    PacketDelay { guest, home, went_on_us: u64::try_from(since_1970.as_micros()).unwrap() }
 }
 
 async fn await_guarded(client: &Client) {

@@ -26,7 +26,7 @@ const DEVICE: &str = "device";
 
 /// What a browser carries in a cookie while it is at the provider.
 #[derive(Serialize, Deserialize)]
-struct Away {
+struct PendingSignIn {
     issuer: Name,
     project: Option<Name>,
     redirect: String,
@@ -84,7 +84,8 @@ impl Api {
         let redirect = format!("{origin}/signed-in");
         let url = self.sign_ins.begin(&client, &redirect, &proof).await.map_err(refused)?;
         let until_ms = wall_ms() + auth::AWAY_S * 1_000;
-        let away = Away { issuer: issuer.name.clone(), project, redirect, proof, until_ms };
+        let away =
+            PendingSignIn { issuer: issuer.name.clone(), project, redirect, proof, until_ms };
         Ok((url, self.lend(&away, BROWSER)?))
     }
 
@@ -94,7 +95,8 @@ impl Api {
         headers: &HeaderMap,
         message: &v1::FinishSignInRequest,
     ) -> Result<(Own, String), Status> {
-        let away: Option<Away> = auth::away(headers).and_then(|text| self.lent(text, BROWSER));
+        let away: Option<PendingSignIn> =
+            auth::away(headers).and_then(|text| self.lent(text, BROWSER));
         let away = away.filter(|away| wall_ms() < away.until_ms);
         let away = away.filter(|away| away.proof.state == message.state).ok_or_else(expired)?;
         let (view, issuer) = self.gate.issuer(away.issuer.as_str()).await?;
