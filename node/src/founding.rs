@@ -116,19 +116,8 @@ async fn begin(
     let (admin, admin_secret): (CredentialId, _) = (mint(), fresh_secret());
     let pin = identity::pin(authority.certificate_pem())?;
     let expires_wall_ms = crate::clock::wall_ms() + TOKEN_TTL_MS;
-    let mut tokens = Vec::new();
-    let mut invitations = Vec::new();
-    for name in expect {
-        let secret = fresh_secret();
-        invitations.push(Invitation {
-            token: mint::<domain::id::TokenKind>() as TokenId,
-            secret_sha256: Digest::sha256(secret.as_bytes()),
-            node: name.clone(),
-            expires_wall_ms,
-        });
-        let addresses = vec![setup.api_address.to_owned()];
-        tokens.push((name.clone(), JoinSecret { pin, addresses, secret }.to_string()));
-    }
+    let invited = expect.iter().map(|name| invite(name.clone(), pin, setup, expires_wall_ms));
+    let (invitations, tokens) = invited.unzip();
     let founding = Founding {
         cluster: Cluster { id: cluster, name: cluster_name.clone() },
         protocol_version: PROTOCOL_VERSION,
@@ -165,6 +154,20 @@ async fn begin(
         // What was written until here would be in the way of the next try.
         .inspect_err(|_| drop(reset(setup.directory)))?;
     Ok(founded)
+}
+
+/// Creates a join token. Returns its row for the state, and the node's name with the text that `join` takes.
+fn invite(
+    node: Option<Name>,
+    pin: Digest,
+    setup: &Setup<'_>,
+    expires_wall_ms: u64,
+) -> (Invitation, (Option<Name>, String)) {
+    let (token, secret): (TokenId, _) = (mint(), fresh_secret());
+    let secret_sha256 = Digest::sha256(secret.as_bytes());
+    let text = JoinSecret { pin, addresses: vec![setup.api_address.to_owned()], secret };
+    let invitation = Invitation { token, secret_sha256, node: node.clone(), expires_wall_ms };
+    (invitation, (node, text.to_string()))
 }
 
 /// What a founding says, for a cluster that was founded before.

@@ -228,15 +228,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
         }
         Verb::Update(change) => {
             let what = format!("provider {} updated", change.name);
-            let request = v1::UpdateProviderRequest {
-                mutation,
-                credentials: change.key.read()?,
-                provider: change.name,
-                profile: change.key.profile,
-                vcpus_max: change.vcpus_max,
-                price_max_micros_per_hour: change.price_max,
-                etag: 0,
-            };
+            let request = v1::UpdateProviderRequest { mutation, ..change.request()? };
             (what, call!(session, ProvidersClient<_>, update_provider, request).await?)
         }
         Verb::MapImage { name, image, region, id } => {
@@ -278,6 +270,19 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
         }
     };
     session.settle(&what, Some(outcome)).await
+}
+
+impl Change {
+    fn request(self) -> Result<v1::UpdateProviderRequest> {
+        Ok(v1::UpdateProviderRequest {
+            credentials: self.key.read()?,
+            provider: self.name,
+            profile: self.key.profile,
+            vcpus_max: self.vcpus_max,
+            price_max_micros_per_hour: self.price_max,
+            ..Default::default()
+        })
+    }
 }
 
 impl New {

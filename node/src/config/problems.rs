@@ -10,7 +10,7 @@ use std::{
 use domain::{limit::HOST_POOLS_MAX, name::Name};
 use toml::Spanned;
 
-use super::{Config, ConfigError};
+use super::{Config, ConfigError, HostSection};
 
 /// Why a text is no configuration, and where. It does not quote the line: secrets may stand there, and this goes into logs
 /// and bundles.
@@ -44,35 +44,7 @@ pub(super) fn check(config: &Config, text: &str) -> Result<(), ConfigError> {
     problems.socket("node.peer_listen", peer);
     let api = config.node.api_listen.as_ref().unwrap_or(&config.node.api_address);
     problems.socket("node.api_listen", api);
-    let mut names = BTreeSet::new();
-    for host in &config.host {
-        problems.name("host.name", &host.name);
-        if !names.insert(host.name.get_ref()) {
-            problems.add("host.name", &host.name, "is used twice; choose another name");
-        }
-        match host.driver.get_ref().as_str() {
-            "libvirt" | "simulator" => {}
-            "program" if host.program.is_some() => {}
-            "program" => {
-                let what = "needs the path of the driver; set host.program to it";
-                problems.add("host.driver", &host.driver, what);
-            }
-            _ => {
-                let what = "is not a driver; use libvirt, simulator or program";
-                problems.add("host.driver", &host.driver, what);
-            }
-        }
-        if host.pools.len() > HOST_POOLS_MAX {
-            let what = format!("has more than {HOST_POOLS_MAX} pools; remove some");
-            problems.add("host.name", &host.name, &what);
-        }
-        for (pool, directory) in &host.pools {
-            if !directory.is_absolute() {
-                let what = format!("has pool {pool} at a relative path; use an absolute one");
-                problems.add("host.name", &host.name, &what);
-            }
-        }
-    }
+    check_hosts(&mut problems, &config.host);
     let mut fenced = BTreeSet::new();
     for agent in &config.fencing {
         problems.name("fencing.host", &agent.host);
@@ -112,6 +84,38 @@ pub(super) fn check(config: &Config, text: &str) -> Result<(), ConfigError> {
         let _ = writeln!(problems.found, "  api.connections must be between 1 and 100000");
     }
     if problems.found.is_empty() { Ok(()) } else { Err(ConfigError(problems.found)) }
+}
+
+fn check_hosts(problems: &mut Problems, hosts: &[HostSection]) {
+    let mut names = BTreeSet::new();
+    for host in hosts {
+        problems.name("host.name", &host.name);
+        if !names.insert(host.name.get_ref()) {
+            problems.add("host.name", &host.name, "is used twice; choose another name");
+        }
+        match host.driver.get_ref().as_str() {
+            "libvirt" | "simulator" => {}
+            "program" if host.program.is_some() => {}
+            "program" => {
+                let what = "needs the path of the driver; set host.program to it";
+                problems.add("host.driver", &host.driver, what);
+            }
+            _ => {
+                let what = "is not a driver; use libvirt, simulator or program";
+                problems.add("host.driver", &host.driver, what);
+            }
+        }
+        if host.pools.len() > HOST_POOLS_MAX {
+            let what = format!("has more than {HOST_POOLS_MAX} pools; remove some");
+            problems.add("host.name", &host.name, &what);
+        }
+        for (pool, directory) in &host.pools {
+            if !directory.is_absolute() {
+                let what = format!("has pool {pool} at a relative path; use an absolute one");
+                problems.add("host.name", &host.name, &what);
+            }
+        }
+    }
 }
 
 /// Checks whether others reach a node at its addresses, and whether it can listen on this machine.

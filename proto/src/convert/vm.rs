@@ -164,6 +164,17 @@ const fn run_policy(policy: RunPolicy) -> &'static str {
     }
 }
 
+const RUN_POLICIES: &[(&str, RunPolicy)] = &[
+    ("always", RunPolicy::Always),
+    ("on_failure", RunPolicy::OnFailure),
+    ("manual", RunPolicy::Manual),
+];
+const FAILOVERS: &[(&str, Failover)] =
+    &[("stay", Failover::Stay), ("rebuild", Failover::Rebuild), ("restart", Failover::Restart)];
+const FIRMWARES: &[(&str, Firmware)] =
+    &[("bios", Firmware::Bios), ("uefi", Firmware::Uefi), ("uefi-secure", Firmware::UefiSecure)];
+const DISK_BUSES: &[(&str, DiskBus)] = &[("virtio", DiskBus::Virtio), ("sata", DiskBus::Sata)];
+
 /// Reads a spec.
 ///
 /// # Errors
@@ -175,49 +186,12 @@ pub fn read_spec(spec: Option<v1::VmSpec>) -> Result<VmSpec, Rejected> {
         return Err(problems.into_rejected());
     };
     let image = problems.name("spec.image", &spec.image);
-    let host = match spec.host.as_str() {
-        "" => None,
-        host => problems.name("spec.host", host),
-    };
-    let pool = match spec.pool.as_str() {
-        "" => None,
-        pool => problems.name("spec.pool", pool),
-    };
-    let run_policy = match spec.run_policy.as_str() {
-        "always" => RunPolicy::Always,
-        "" | "on_failure" => RunPolicy::OnFailure,
-        "manual" => RunPolicy::Manual,
-        _ => {
-            problems.add("spec.run_policy", "use always, on_failure or manual");
-            RunPolicy::Manual
-        }
-    };
-    let failover = match spec.failover.as_str() {
-        "" | "stay" => Failover::Stay,
-        "rebuild" => Failover::Rebuild,
-        "restart" => Failover::Restart,
-        _ => {
-            problems.add("spec.failover", "use stay, rebuild or restart");
-            Failover::Stay
-        }
-    };
-    let firmware = match spec.firmware.as_str() {
-        "" | "bios" => Firmware::Bios,
-        "uefi" => Firmware::Uefi,
-        "uefi-secure" => Firmware::UefiSecure,
-        _ => {
-            problems.add("spec.firmware", "use bios, uefi or uefi-secure");
-            Firmware::Bios
-        }
-    };
-    let disk_bus = match spec.disk_bus.as_str() {
-        "" | "virtio" => DiskBus::Virtio,
-        "sata" => DiskBus::Sata,
-        _ => {
-            problems.add("spec.disk_bus", "use virtio or sata");
-            DiskBus::Virtio
-        }
-    };
+    let host = problems.optional_name("spec.host", &spec.host);
+    let pool = problems.optional_name("spec.pool", &spec.pool);
+    let run_policy = problems.word("spec.run_policy", &spec.run_policy, RUN_POLICIES);
+    let failover = problems.word("spec.failover", &spec.failover, FAILOVERS);
+    let firmware = problems.word("spec.firmware", &spec.firmware, FIRMWARES);
+    let disk_bus = problems.word("spec.disk_bus", &spec.disk_bus, DISK_BUSES);
     let priority = spec.failover_priority.map_or(Ok(default_priority()), u8::try_from);
     let failover_priority = priority.unwrap_or_else(|_| {
         problems.add("spec.failover_priority", &format!("must be 0 to {PRIORITY_MAX}"));
@@ -227,18 +201,7 @@ pub fn read_spec(spec: Option<v1::VmSpec>) -> Result<VmSpec, Rejected> {
     for name in &spec.failover_after {
         failover_after.extend(problems.name("spec.failover_after", name));
     }
-    let mut nics = Vec::new();
-    for (index, nic) in spec.nics.iter().enumerate() {
-        let field = format!("spec.nics[{index}].network");
-        match nic.network.split_once(':') {
-            None if nic.network == "nat" => nics.push(Nic { network: Network::Nat }),
-            Some(("bridge", bridge)) => {
-                let bridge = problems.name(&field, bridge);
-                nics.extend(bridge.map(|bridge| Nic { network: Network::Bridge(bridge) }));
-            }
-            _ => problems.add(&field, "use nat or bridge:NAME"),
-        }
-    }
+    let nics = read_nics(&mut problems, &spec.nics);
     let user_data = match (spec.user_data.is_empty(), spec.user_data_bytes.is_empty()) {
         (_, true) => UserData::from(spec.user_data),
         (true, false) => UserData::from(&*spec.user_data_bytes),
@@ -265,11 +228,11 @@ pub fn read_spec(spec: Option<v1::VmSpec>) -> Result<VmSpec, Rejected> {
         user_data,
         network_config: spec.network_config,
         cpu: spec.cpu,
-        firmware,
+        firmware: firmware.unwrap_or(Firmware::Bios),
         tpm: spec.tpm,
-        disk_bus,
-        run_policy,
-        failover,
+        disk_bus: disk_bus.unwrap_or(DiskBus::Virtio),
+        run_policy: run_policy.unwrap_or(RunPolicy::OnFailure),
+        failover: failover.unwrap_or(Failover::Stay),
         failover_priority,
         failover_after,
         deletion_protection: spec.deletion_protection,
@@ -280,14 +243,27 @@ pub fn read_spec(spec: Option<v1::VmSpec>) -> Result<VmSpec, Rejected> {
     })
 }
 
+fn read_nics(problems: &mut Problems, wanted: &[v1::Nic]) -> Vec<Nic> {
+    let mut nics = Vec::new();
+    for (index, nic) in wanted.iter().enumerate() {
+        let field = format!("spec.nics[{index}].network");
+        match nic.network.split_once(':') {
+            None if nic.network == "nat" => nics.push(Nic { network: Network::Nat }),
+            Some(("bridge", bridge)) => {
+                let bridge = problems.name(&field, bridge);
+                nics.extend(bridge.map(|bridge| Nic { network: Network::Bridge(bridge) }));
+            }
+            _ => problems.add(&field, "use nat or bridge:NAME"),
+        }
+    }
+    nics
+}
+
 fn read_rent(problems: &mut Problems, rent: v1::Rent) -> Rent {
     let text = |text: String| Some(text).filter(|text| !text.is_empty());
     Rent {
         price_max_micros_per_hour: rent.price_max_micros_per_hour,
-        provider: match rent.provider.as_str() {
-            "" => None,
-            name => problems.name("spec.rent.provider", name),
-        },
+        provider: problems.optional_name("spec.rent.provider", &rent.provider),
         region: text(rent.region),
         zone: text(rent.zone),
         machine: text(rent.machine),
@@ -328,6 +304,21 @@ impl Problems {
     fn name(&mut self, field: &str, text: &str) -> Option<Name> {
         let name = Name::new(text).map_err(|error| self.add(field, &error.to_string()));
         name.ok()
+    }
+
+    fn optional_name(&mut self, field: &str, text: &str) -> Option<Name> {
+        if text.is_empty() { None } else { self.name(field, text) }
+    }
+
+    /// Looks `text` up in `words`. `None` if it is empty, or if it is unknown, which is a problem.
+    fn word<T: Copy>(&mut self, field: &str, text: &str, words: &[(&str, T)]) -> Option<T> {
+        let found = words.iter().find(|(word, _)| *word == text);
+        if found.is_none() && !text.is_empty() {
+            let ((last, _), others) = words.split_last()?;
+            let others: Vec<&str> = others.iter().map(|(word, _)| *word).collect();
+            self.add(field, &format!("use {} or {last}", others.join(", ")));
+        }
+        found.map(|(_, value)| *value)
     }
 
     fn label_key(&mut self, field: &str, text: &str) -> Option<LabelKey> {
