@@ -50,6 +50,7 @@ mod peer_cluster;
 mod placement;
 mod probes;
 mod project_option;
+mod proportions;
 mod queues;
 mod reference;
 mod relay;
