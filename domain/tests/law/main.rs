@@ -38,6 +38,7 @@ mod removal;
 mod rental;
 mod restore;
 mod sample;
+mod schema;
 mod session;
 mod shares;
 mod sick;
