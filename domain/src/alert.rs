@@ -38,6 +38,7 @@ use crate::{
     operation::Class,
     principal::Principal,
     table::{Resource, RowId},
+    variants::variants,
 };
 
 /// An alert.
@@ -86,6 +87,8 @@ pub struct Alert {
 /// How far an alert is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
+#[derive(strum::IntoStaticStr)]
+#[strum(serialize_all = "snake_case")]
 pub enum AlertState {
     /// It is so, and not yet for as long as the rule says.
     Pending,
@@ -95,21 +98,13 @@ pub enum AlertState {
     Resolved,
 }
 
-impl AlertState {
-    /// The name in the API and the CLI.
-    #[must_use]
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            AlertState::Pending => "pending",
-            AlertState::Firing => "firing",
-            AlertState::Resolved => "resolved",
-        }
-    }
-}
+variants!(AlertState: as_str);
 
 /// What people believe of an alert.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
+#[derive(strum::IntoStaticStr)]
+#[strum(serialize_all = "snake_case")]
 pub enum Told {
     /// Nobody was told that it fires, or all were told that it is over.
     #[default]
@@ -120,17 +115,7 @@ pub enum Told {
     Firing,
 }
 
-impl Told {
-    /// The name in the API and the CLI.
-    #[must_use]
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Told::Nothing => "nothing",
-            Told::Perhaps => "perhaps",
-            Told::Firing => "firing",
-        }
-    }
-}
+variants!(Told: as_str);
 
 /// What an alert is of.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]

@@ -19,11 +19,14 @@ use crate::{
     limit,
     name::Name,
     table::{Resource, rename},
+    variants::variants,
 };
 
 /// What a file of an image is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
+#[derive(strum::IntoStaticStr, strum::VariantArray)]
+#[strum(serialize_all = "snake_case")]
 pub enum Part {
     /// A disk in qcow2 format.
     Qcow2,
@@ -35,23 +38,13 @@ pub enum Part {
     Initrd,
 }
 
-impl Part {
-    /// The name in the API and the CLI.
-    #[must_use]
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Part::Qcow2 => "qcow2",
-            Part::Raw => "raw",
-            Part::Kernel => "kernel",
-            Part::Initrd => "initrd",
-        }
-    }
+variants!(Part: as_str, ALL);
 
+impl Part {
     /// The part of that name.
     #[must_use]
     pub fn named(name: &str) -> Option<Part> {
-        let all = [Part::Qcow2, Part::Raw, Part::Kernel, Part::Initrd];
-        all.into_iter().find(|part| part.as_str() == name)
+        Part::ALL.into_iter().find(|part| part.as_str() == name)
     }
 }
 

@@ -70,12 +70,14 @@ use crate::{
     project,
     rental::{MachineRecord, Rental},
     table::{Resource, shift},
+    variants::variants,
     vm::{Vm, VmSpec},
 };
 
 /// How far an instance is, as last seen.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
+#[derive(strum::VariantArray)]
 pub enum Phase {
     /// The host is to make it; capacity is taken.
     Reserved,
@@ -95,19 +97,9 @@ pub enum Phase {
     Yielded,
 }
 
-impl Phase {
-    /// Every phase.
-    pub const ALL: [Phase; 8] = [
-        Phase::Reserved,
-        Phase::Ready,
-        Phase::Running,
-        Phase::Paused,
-        Phase::Stopped,
-        Phase::Failed,
-        Phase::Arrived,
-        Phase::Yielded,
-    ];
+variants!(Phase: ALL);
 
+impl Phase {
     /// Whether there are disks and no guest.
     #[must_use]
     pub const fn is_at_rest(self) -> bool {

@@ -69,6 +69,7 @@ mod revision;
 pub mod scope;
 pub mod sealed;
 pub mod trace;
+mod variants;
 
 pub use apply::{Applied, Applier};
 pub use draft::Draft;

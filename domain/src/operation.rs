@@ -55,12 +55,15 @@ use crate::{
     project,
     table::{Resource, shift},
     trace::Trace,
+    variants::variants,
     vm::Desired,
 };
 
 /// How far an operation is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
+#[derive(strum::IntoStaticStr, strum::VariantArray)]
+#[strum(serialize_all = "snake_case")]
 pub enum Status {
     /// Accepted; it waits for a worker, or for its host.
     Queued,
@@ -76,17 +79,9 @@ pub enum Status {
     Stuck,
 }
 
-impl Status {
-    /// Every status.
-    pub const ALL: [Status; 6] = [
-        Status::Queued,
-        Status::Running,
-        Status::Unwinding,
-        Status::Done,
-        Status::RolledBack,
-        Status::Stuck,
-    ];
+variants!(Status: as_str, ALL);
 
+impl Status {
     /// Whether nothing follows.
     #[must_use]
     pub const fn is_final(self) -> bool {
@@ -114,19 +109,6 @@ impl Status {
             // A guest that had left already when its migration was to be undone.
             | (Status::Unwinding, Status::Running | Status::Stuck) => true,
             _ => false,
-        }
-    }
-
-    /// The name in the API and the CLI.
-    #[must_use]
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Status::Queued => "queued",
-            Status::Running => "running",
-            Status::Unwinding => "unwinding",
-            Status::Done => "done",
-            Status::RolledBack => "rolled_back",
-            Status::Stuck => "stuck",
         }
     }
 }

@@ -2,7 +2,10 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::id::{CredentialId, NodeId};
+use crate::{
+    id::{CredentialId, NodeId},
+    variants::variants,
+};
 
 /// The author of a command. Whether it still may is decided when the command is applied.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -20,6 +23,8 @@ pub enum Principal {
 /// What a credential allows. Each role may all that the one before it may.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
+#[derive(strum::Display, strum::IntoStaticStr, strum::VariantArray)]
+#[strum(serialize_all = "snake_case")]
 pub enum Role {
     /// Reads everything but secrets.
     Viewer,
@@ -29,26 +34,7 @@ pub enum Role {
     Admin,
 }
 
-impl Role {
-    /// Every role, least first.
-    pub const ALL: [Role; 3] = [Role::Viewer, Role::Operator, Role::Admin];
-
-    /// The name in the API and the CLI.
-    #[must_use]
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Role::Viewer => "viewer",
-            Role::Operator => "operator",
-            Role::Admin => "admin",
-        }
-    }
-}
-
-impl std::fmt::Display for Role {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.pad(self.as_str())
-    }
-}
+variants!(Role: as_str, ALL);
 
 /// What a command needs of its author.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,7 +1,10 @@
 //! How a driver fails.
 
+use strum::{IntoStaticStr, VariantArray};
+
 /// What a failure means for the one who asked.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, IntoStaticStr, VariantArray)]
+#[strum(serialize_all = "snake_case")]
 pub enum ErrorKind {
     /// It did not happen; trying again may help.
     Transient,
@@ -32,20 +35,8 @@ pub enum ErrorKind {
 
 impl ErrorKind {
     /// Every kind.
-    pub const ALL: [ErrorKind; 12] = [
-        ErrorKind::Transient,
-        ErrorKind::Permanent,
-        ErrorKind::NotFound,
-        ErrorKind::Conflict,
-        ErrorKind::Quota,
-        ErrorKind::Capacity,
-        ErrorKind::Throttled,
-        ErrorKind::Locked,
-        ErrorKind::Auth,
-        ErrorKind::Fenced,
-        ErrorKind::Protocol,
-        ErrorKind::Ambiguous,
-    ];
+    pub const ALL: [ErrorKind; ErrorKind::VARIANTS.len()] =
+        *ErrorKind::VARIANTS.first_chunk().expect("the lengths are equal");
 
     /// Whether trying the same again is useless.
     #[must_use]
@@ -66,21 +57,8 @@ impl ErrorKind {
 
     /// The name in messages and metrics.
     #[must_use]
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            ErrorKind::Transient => "transient",
-            ErrorKind::Permanent => "permanent",
-            ErrorKind::NotFound => "not_found",
-            ErrorKind::Conflict => "conflict",
-            ErrorKind::Quota => "quota",
-            ErrorKind::Capacity => "capacity",
-            ErrorKind::Throttled => "throttled",
-            ErrorKind::Locked => "locked",
-            ErrorKind::Auth => "auth",
-            ErrorKind::Fenced => "fenced",
-            ErrorKind::Protocol => "protocol",
-            ErrorKind::Ambiguous => "ambiguous",
-        }
+    pub fn as_str(self) -> &'static str {
+        self.into()
     }
 }
 

@@ -12,6 +12,7 @@ use crate::{
     name::Name,
     rejected::{Rejected, Violation},
     table::Resource,
+    variants::variants,
 };
 
 /// A rule.
@@ -62,6 +63,8 @@ pub enum Test {
 /// How bad something is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
+#[derive(strum::IntoStaticStr, strum::VariantArray)]
+#[strum(serialize_all = "snake_case")]
 pub enum Severity {
     /// Good to know.
     Info,
@@ -71,20 +74,7 @@ pub enum Severity {
     Critical,
 }
 
-impl Severity {
-    /// Every severity.
-    pub const ALL: [Severity; 3] = [Severity::Info, Severity::Warning, Severity::Critical];
-
-    /// The name in the API and the CLI.
-    #[must_use]
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Severity::Info => "info",
-            Severity::Warning => "warning",
-            Severity::Critical => "critical",
-        }
-    }
-}
+variants!(Severity: as_str, ALL);
 
 impl Resource for Rule {
     type Key = Name;

@@ -13,12 +13,14 @@ use crate::{
     node::Condition,
     operation::Class,
     provider::Provider,
+    variants::variants,
     vm::{Desired, Phase, Selector, Vm, is_down_with_host},
 };
 
 /// What a rule looks at: a whole number for each subject.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
+#[derive(strum::VariantArray)]
 pub enum Signal {
     /// Whether a VM should run and does not.
     VmDown,
@@ -58,6 +60,8 @@ pub enum Signal {
     EmergencyAccess,
 }
 
+variants!(Signal: ALL);
+
 /// What a signal is.
 pub struct Definition {
     /// The name in the API and the CLI; its last word is the unit, where there is one.
@@ -91,28 +95,6 @@ const fn amount(name: &'static str, of: &'static str, meaning: &'static str) -> 
 pub(super) type Found = (Subject, i64);
 
 impl Signal {
-    /// Every signal.
-    pub const ALL: [Signal; 18] = [
-        Signal::VmDown,
-        Signal::VmRunning,
-        Signal::HostUp,
-        Signal::SilentVoters,
-        Signal::LosableVoters,
-        Signal::StuckOperations,
-        Signal::QueueAgeS,
-        Signal::DiskUsedPercent,
-        Signal::SyncMs,
-        Signal::CertificateDays,
-        Signal::ClockSkewMs,
-        Signal::CanaryFailures,
-        Signal::ProviderRefused,
-        Signal::ProviderOnHold,
-        Signal::ZoneUnattended,
-        Signal::PoolUsedPercent,
-        Signal::HostDiskUsedPercent,
-        Signal::EmergencyAccess,
-    ];
-
     /// What it is.
     #[must_use]
     pub const fn definition(self) -> Definition {

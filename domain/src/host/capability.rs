@@ -5,11 +5,16 @@
 use serde::{Deserialize, Serialize};
 
 use super::Host;
-use crate::rejected::{Reason, Rejected};
+use crate::{
+    rejected::{Reason, Rejected},
+    variants::variants,
+};
 
 /// Something that not every driver can do.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
+#[derive(strum::IntoStaticStr, strum::VariantArray)]
+#[strum(serialize_all = "snake_case")]
 pub enum Capability {
     /// Move VMs to other hosts with the same driver.
     Migrate,
@@ -29,34 +34,9 @@ pub enum Capability {
     Adopt,
 }
 
+variants!(Capability: as_str, ALL);
+
 impl Capability {
-    /// Every capability.
-    pub const ALL: [Capability; 8] = [
-        Capability::Migrate,
-        Capability::Pause,
-        Capability::Console,
-        Capability::Disks,
-        Capability::Screen,
-        Capability::Uefi,
-        Capability::Tpm,
-        Capability::Adopt,
-    ];
-
-    /// The name in the API and the CLI, and between node and driver.
-    #[must_use]
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Capability::Migrate => "migrate",
-            Capability::Pause => "pause",
-            Capability::Console => "console",
-            Capability::Disks => "disks",
-            Capability::Screen => "screen",
-            Capability::Uefi => "uefi",
-            Capability::Tpm => "tpm",
-            Capability::Adopt => "adopt",
-        }
-    }
-
     /// What a driver without it cannot do, and what to do instead.
     const fn refusal(self) -> &'static str {
         match self {

@@ -16,11 +16,14 @@ use crate::{
     principal::Principal,
     rejected::{Reason, Rejected},
     setting::Key,
+    variants::variants,
 };
 
 /// What ends a host's guests when the host cannot renew its lease.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
+#[derive(strum::IntoStaticStr)]
+#[strum(serialize_all = "snake_case")]
 pub enum Fencing {
     /// Nothing: they run on.
     #[default]
@@ -33,17 +36,9 @@ pub enum Fencing {
     Watchdog,
 }
 
-impl Fencing {
-    /// The name in the API and the CLI.
-    #[must_use]
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Fencing::None => "none",
-            Fencing::Guard => "guard",
-            Fencing::Watchdog => "watchdog",
-        }
-    }
+variants!(Fencing: as_str);
 
+impl Fencing {
     /// The setting that says whether a lapsed lease proves anything where this ends the guests; none where
     /// nothing does.
     const fn counts_by(self) -> Option<Key> {
@@ -58,6 +53,8 @@ impl Fencing {
 /// How it is known that guests of a lost host have ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
+#[derive(strum::IntoStaticStr)]
+#[strum(serialize_all = "snake_case")]
 pub enum Evidence {
     /// The lease lapsed, and the host's guard ends its guests before that, or its watchdog resets it.
     Guard,
@@ -67,17 +64,9 @@ pub enum Evidence {
     Person,
 }
 
-impl Evidence {
-    /// The name in the API and the CLI.
-    #[must_use]
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Evidence::Guard => "guard",
-            Evidence::Agent => "agent",
-            Evidence::Person => "person",
-        }
-    }
+variants!(Evidence: as_str);
 
+impl Evidence {
     /// Whether it proves the end of this instance's guest. A guard spares guests that are to stay.
     #[must_use]
     pub const fn covers(self, instance: &Instance) -> bool {

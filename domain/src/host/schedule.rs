@@ -10,11 +10,14 @@ use crate::{
     limit, operation,
     principal::Principal,
     rejected::{Reason, Rejected},
+    variants::variants,
 };
 
 /// Whether instances may come to the host, and whether those on it are to leave.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
+#[derive(strum::IntoStaticStr)]
+#[strum(serialize_all = "snake_case")]
 pub enum Schedule {
     /// Instances come and stay.
     #[default]
@@ -25,17 +28,7 @@ pub enum Schedule {
     Draining,
 }
 
-impl Schedule {
-    /// The name in the API and the CLI.
-    #[must_use]
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Schedule::Open => "open",
-            Schedule::Cordoned => "cordoned",
-            Schedule::Draining => "draining",
-        }
-    }
-}
+variants!(Schedule: as_str);
 
 /// Lets instances come again, and has those come back that left when the host was drained.
 pub(super) fn restore(

@@ -14,10 +14,13 @@
 use serde::{Deserialize, Serialize};
 
 use super::{Host, Kind, Schedule};
+use crate::variants::variants;
 
 /// Whether a node drives the host.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
+#[derive(strum::IntoStaticStr, strum::VariantArray)]
+#[strum(serialize_all = "snake_case")]
 pub enum Status {
     /// A node holds its lease.
     Ready,
@@ -27,20 +30,7 @@ pub enum Status {
     Unattended,
 }
 
-impl Status {
-    /// Every status.
-    pub const ALL: [Status; 3] = [Status::Ready, Status::Lost, Status::Unattended];
-
-    /// The name in the API and the CLI.
-    #[must_use]
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Status::Ready => "ready",
-            Status::Lost => "lost",
-            Status::Unattended => "unattended",
-        }
-    }
-}
+variants!(Status: as_str, ALL);
 
 impl Kind {
     /// What a host of this kind is when its lease has lapsed.

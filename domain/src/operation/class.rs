@@ -2,11 +2,13 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::setting::Key;
+use crate::{setting::Key, variants::variants};
 
-/// Whose workers an operation waits for.
+/// Whose workers an operation waits for. The most urgent class comes first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
+#[derive(strum::IntoStaticStr, strum::VariantArray)]
+#[strum(serialize_all = "kebab-case")]
 pub enum Class {
     /// What people and the cluster want of VMs.
     VmOperations,
@@ -18,22 +20,9 @@ pub enum Class {
     CostAnalysis,
 }
 
+variants!(Class: as_str, ALL);
+
 impl Class {
-    /// Every class, the most urgent first.
-    pub const ALL: [Class; 4] =
-        [Class::VmOperations, Class::Migrations, Class::MonitoringAlerts, Class::CostAnalysis];
-
-    /// The name in the API, the CLI and the settings.
-    #[must_use]
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Class::VmOperations => "vm-operations",
-            Class::Migrations => "migrations",
-            Class::MonitoringAlerts => "monitoring-alerts",
-            Class::CostAnalysis => "cost-analysis",
-        }
-    }
-
     /// How urgent its operations are beside those of others.
     #[must_use]
     pub const fn urgency(self) -> &'static str {

@@ -25,6 +25,7 @@ use super::{Class, Operation, StepName};
 use crate::{
     instance::{Instance, Phase},
     setting::Key,
+    variants::variants,
     vm::{Desired, Vm},
 };
 
@@ -33,6 +34,7 @@ pub use probe::RETRIES as PROBE_RETRIES;
 /// What was asked.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
+#[derive(strum::VariantArray)]
 pub enum Kind {
     /// Make a VM, and start it if asked.
     Create,
@@ -76,6 +78,8 @@ pub enum Kind {
     Move,
 }
 
+variants!(Kind: ALL);
+
 /// What a kind is.
 pub struct Definition {
     /// The name in the API and the CLI.
@@ -112,30 +116,6 @@ const ORDINARY: Definition = Definition {
 };
 
 impl Kind {
-    /// Every kind.
-    pub const ALL: [Kind; 20] = [
-        Kind::Create,
-        Kind::Start,
-        Kind::Stop,
-        Kind::Kill,
-        Kind::Reboot,
-        Kind::Pause,
-        Kind::Resume,
-        Kind::Delete,
-        Kind::Migrate,
-        Kind::Failover,
-        Kind::Drain,
-        Kind::Probe,
-        Kind::Restore,
-        Kind::Notify,
-        Kind::Snapshot,
-        Kind::Rollback,
-        Kind::Attach,
-        Kind::Detach,
-        Kind::Batch,
-        Kind::Move,
-    ];
-
     /// What it is.
     #[must_use]
     pub const fn definition(self) -> &'static Definition {

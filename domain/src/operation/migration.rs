@@ -17,11 +17,13 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::{id::HostId, name::Name};
+use crate::{id::HostId, name::Name, variants::variants};
 
-/// How far a migration is.
+/// The steps of a migration, in order. The switch is not a step: it is the entry between copy and validate.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
+#[derive(strum::IntoStaticStr, strum::VariantArray)]
+#[strum(serialize_all = "snake_case")]
 pub enum Step {
     /// A host is looked for.
     Reserve,
@@ -35,24 +37,9 @@ pub enum Step {
     Retire,
 }
 
+variants!(Step: as_str, ALL);
+
 impl Step {
-    /// Every step, in order. The switch is no step that lasts: it is the entry between copy and
-    /// validate.
-    pub const ALL: [Step; 5] =
-        [Step::Reserve, Step::Prepare, Step::Copy, Step::Validate, Step::Retire];
-
-    /// The name in the API and the CLI.
-    #[must_use]
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Step::Reserve => "reserve",
-            Step::Prepare => "prepare",
-            Step::Copy => "copy",
-            Step::Validate => "validate",
-            Step::Retire => "retire",
-        }
-    }
-
     /// Whether the guest's instance has been switched: nothing can be undone any more.
     #[must_use]
     pub const fn is_past_switch(self) -> bool {
@@ -123,6 +110,8 @@ impl CopyWish {
 /// What becomes of a guest that shows no sign of life where it has come.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
+#[derive(strum::IntoStaticStr, strum::VariantArray)]
+#[strum(serialize_all = "snake_case")]
 pub enum WhenSilent {
     /// It stays and is looked at again; in the end the migration is stuck, and a person looks.
     #[default]
@@ -131,19 +120,7 @@ pub enum WhenSilent {
     Return,
 }
 
-impl WhenSilent {
-    /// Every choice.
-    pub const ALL: [WhenSilent; 2] = [WhenSilent::Stay, WhenSilent::Return];
-
-    /// The name in the API and the CLI.
-    #[must_use]
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            WhenSilent::Stay => "stay",
-            WhenSilent::Return => "return",
-        }
-    }
-}
+variants!(WhenSilent: as_str, ALL);
 
 /// What a migration is held to.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -3,11 +3,13 @@
 use serde::{Deserialize, Serialize};
 
 use super::{Kind, Operation, Status, migration};
-use crate::{State, instance::Phase};
+use crate::{State, instance::Phase, variants::variants};
 
 /// Names a step.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
+#[derive(strum::IntoStaticStr)]
+#[strum(serialize_all = "snake_case")]
 pub enum StepName {
     /// A host is looked for.
     Place,
@@ -49,33 +51,7 @@ pub enum StepName {
     Each,
 }
 
-impl StepName {
-    /// The name in the API and the CLI.
-    #[must_use]
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            StepName::Place => "place",
-            StepName::Prepare => "prepare",
-            StepName::Start => "start",
-            StepName::ShutDown => "shut_down",
-            StepName::Kill => "kill",
-            StepName::Reboot => "reboot",
-            StepName::Pause => "pause",
-            StepName::Resume => "resume",
-            StepName::Release => "release",
-            StepName::Reserve => "reserve",
-            StepName::Copy => "copy",
-            StepName::Validate => "validate",
-            StepName::Retire => "retire",
-            StepName::Empty => "empty",
-            StepName::Return => "return",
-            StepName::Ask => "ask",
-            StepName::Tell => "tell",
-            StepName::Reconfigure => "reconfigure",
-            StepName::Each => "each",
-        }
-    }
-}
+variants!(StepName: as_str);
 
 impl From<migration::Step> for StepName {
     fn from(step: migration::Step) -> StepName {

@@ -16,11 +16,14 @@ use crate::{
     instance::Role,
     label::{LabelKey, Labels, has_all},
     name::Name,
+    variants::variants,
 };
 
 /// Which of the possible hosts is best.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
+#[derive(strum::IntoStaticStr)]
+#[strum(serialize_all = "snake_case")]
 pub enum Scoring {
     /// The emptiest: the loss of a host costs the fewest VMs.
     #[default]
@@ -29,16 +32,7 @@ pub enum Scoring {
     Pack,
 }
 
-impl Scoring {
-    /// The name in the API and the CLI.
-    #[must_use]
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Scoring::Spread => "spread",
-            Scoring::Pack => "pack",
-        }
-    }
-}
+variants!(Scoring: as_str);
 
 /// Where a VM is to be. It holds when the VM is placed or moves; what runs is not moved for it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -3,11 +3,16 @@
 use serde::{Deserialize, Serialize};
 
 use super::VmSpec;
-use crate::host::{Capability, Host};
+use crate::{
+    host::{Capability, Host},
+    variants::variants,
+};
 
 /// What starts a guest's operating system.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
+#[derive(strum::IntoStaticStr)]
+#[strum(serialize_all = "kebab-case")]
 pub enum Firmware {
     /// BIOS.
     #[default]
@@ -18,21 +23,13 @@ pub enum Firmware {
     UefiSecure,
 }
 
-impl Firmware {
-    /// The name in the API and the CLI.
-    #[must_use]
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Firmware::Bios => "bios",
-            Firmware::Uefi => "uefi",
-            Firmware::UefiSecure => "uefi-secure",
-        }
-    }
-}
+variants!(Firmware: as_str);
 
 /// How a guest sees its disks.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
+#[derive(strum::IntoStaticStr)]
+#[strum(serialize_all = "snake_case")]
 pub enum DiskBus {
     /// As virtio disks, which are fast, and for which Windows needs drivers.
     #[default]
@@ -41,16 +38,7 @@ pub enum DiskBus {
     Sata,
 }
 
-impl DiskBus {
-    /// The name in the API and the CLI.
-    #[must_use]
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            DiskBus::Virtio => "virtio",
-            DiskBus::Sata => "sata",
-        }
-    }
-}
+variants!(DiskBus: as_str);
 
 /// What nobody asked for is not stored: older nodes and drivers do not know it.
 pub(super) fn is_default<T: Default + PartialEq>(value: &T) -> bool {

@@ -1,10 +1,13 @@
 //! What a user sees as the VM's state.
 
+use strum::{IntoStaticStr, VariantArray};
+
 use super::{Desired, Vm, outage};
-use crate::{State, instance::Phase as InstancePhase, operation::Step};
+use crate::{State, instance::Phase as InstancePhase, operation::Step, variants::variants};
 
 /// Derived, never stored.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, IntoStaticStr, VariantArray)]
+#[strum(serialize_all = "snake_case")]
 pub enum Phase {
     /// No host has it yet.
     Pending,
@@ -34,44 +37,7 @@ pub enum Phase {
     Deleting,
 }
 
-impl Phase {
-    /// Every phase.
-    pub const ALL: [Phase; 13] = [
-        Phase::Pending,
-        Phase::Creating,
-        Phase::Starting,
-        Phase::Running,
-        Phase::Pausing,
-        Phase::Paused,
-        Phase::Stopping,
-        Phase::Stopped,
-        Phase::Migrating,
-        Phase::Restarting,
-        Phase::Failed,
-        Phase::Unknown,
-        Phase::Deleting,
-    ];
-
-    /// The name in the API and the CLI.
-    #[must_use]
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Phase::Pending => "pending",
-            Phase::Creating => "creating",
-            Phase::Starting => "starting",
-            Phase::Running => "running",
-            Phase::Pausing => "pausing",
-            Phase::Paused => "paused",
-            Phase::Stopping => "stopping",
-            Phase::Stopped => "stopped",
-            Phase::Migrating => "migrating",
-            Phase::Restarting => "restarting",
-            Phase::Failed => "failed",
-            Phase::Unknown => "unknown",
-            Phase::Deleting => "deleting",
-        }
-    }
-}
+variants!(Phase: as_str, ALL);
 
 impl State {
     /// What the user sees of `vm`.

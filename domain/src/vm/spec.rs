@@ -12,6 +12,7 @@ use crate::{
     name::Name,
     rental::Rent,
     resource::Facts,
+    variants::variants,
 };
 
 /// When a guest that ended by itself is started again.
@@ -30,6 +31,8 @@ pub enum RunPolicy {
 /// What becomes of a VM when its host is lost.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
+#[derive(strum::IntoStaticStr)]
+#[strum(serialize_all = "snake_case")]
 pub enum Failover {
     /// It waits for its host, with its disks. If the host is only cut off, the guest runs on.
     #[default]
@@ -42,6 +45,8 @@ pub enum Failover {
     Restart,
 }
 
+variants!(Failover: as_str);
+
 impl Failover {
     /// Whether it is started on another host, and so ended when its own cannot renew its lease.
     #[must_use]
@@ -49,16 +54,6 @@ impl Failover {
         match self {
             Failover::Stay => false,
             Failover::Rebuild | Failover::Restart => true,
-        }
-    }
-
-    /// The name in the API and the CLI.
-    #[must_use]
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Failover::Stay => "stay",
-            Failover::Rebuild => "rebuild",
-            Failover::Restart => "restart",
         }
     }
 }
