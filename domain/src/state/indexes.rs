@@ -32,7 +32,7 @@ pub(crate) struct Indexes {
     pub(crate) clones: OrdSet<(VmId, Layer, VmId)>,
     pub(crate) volume_names: ByName<(Name, Name), VolumeId>,
     pub(crate) volumes_by_vm: OrdSet<(VmId, VolumeId)>,
-    /// What is booked in pools.
+    /// The disk space that is allocated in each pool.
     pub(crate) pooled: pool::Booked,
     pub(crate) file_work: FileWork,
     /// The number of snapshots in each project.
@@ -48,7 +48,7 @@ pub(crate) struct Indexes {
     pub(crate) host_names: ByName<Name, HostId>,
     pub(crate) image_names: ByName<(Option<Name>, Name), ImageId>,
     pub(crate) provider_names: ByName<Name, ProviderId>,
-    /// What is rented from providers for projects.
+    /// The rentals of each project at each provider.
     pub(crate) rented: Sums<(ProviderId, Name), Spend>,
     pub(crate) operations_open: OrdSet<(u64, OperationId)>,
     pub(crate) operations_ended: OrdSet<(Revision, OperationId)>,
@@ -56,9 +56,9 @@ pub(crate) struct Indexes {
     pub(crate) operations_stuck: OrdSet<(Option<VmId>, OperationId)>,
     pub(crate) locks_by_end: OrdSet<(u64, LockKey)>,
     pub(crate) operations_by_parent: OrdSet<(OperationId, OperationId)>,
-    /// Who waits for a worker, and who has one.
+    /// The waiting and running operations of each class.
     pub(crate) queues: OrdMap<Class, Queue>,
     pub(crate) operations_by_host: OrdSet<(HostId, OperationId)>,
-    /// What projects use.
+    /// The usage of each project.
     pub(crate) usage: Sums<Name, Usage>,
 }
