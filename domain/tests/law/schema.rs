@@ -1,4 +1,4 @@
-//! Writes every stored or transmitted struct and enum to one snapshot, so that a change of a format shows in review.
+//! Writes this crate's stored and transmitted types to one snapshot, so that a change of a format shows in review.
 //!
 //! The snapshot has only what is encoded: the names, order and types of fields and variants. A type's title is the
 //! shortest path that leads to it, so renaming or moving a Rust type changes nothing.
