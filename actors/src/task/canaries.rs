@@ -21,6 +21,7 @@ impl PeriodicTask for Canaries {
     const NAME: &str = "canaries";
     const EVERY: Duration = Duration::from_secs(1);
     const ON: On = On::Leader;
+    const OWN_THREAD: bool = false;
 
     async fn run(&mut self, NodeContext { store, .. }: &NodeContext) {
         let Some(host) = store.view().state.canary_turn() else { return };

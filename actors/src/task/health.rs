@@ -34,6 +34,7 @@ pub(super) struct Health {
 impl PeriodicTask for Health {
     const NAME: &str = "health";
     const EVERY: Duration = Duration::from_secs(2);
+    const OWN_THREAD: bool = false;
 
     async fn run(&mut self, context: &NodeContext) {
         let mut report = Report {

@@ -19,6 +19,7 @@ impl PeriodicTask for Protocol {
     const NAME: &str = "protocol";
     const EVERY: Duration = Duration::from_secs(1);
     const ON: On = On::Leader;
+    const OWN_THREAD: bool = false;
 
     async fn run(&mut self, NodeContext { store, .. }: &NodeContext) {
         let (now, to) = {

@@ -7,12 +7,7 @@ mod probe;
 
 use std::collections::{BTreeMap, VecDeque};
 
-use novacron_domain::{
-    envelope::Envelope,
-    image::Image,
-    state::Record,
-    vm::{Disks, VmSpec},
-};
+use novacron_domain::{disk::Disks, envelope::Envelope, image::Image, state::Record, vm::VmSpec};
 
 use self::probe::{Shape, shape_at};
 
@@ -28,6 +23,7 @@ fn stored_formats() {
     let schema = Schema::of(&[
         ("envelope", shape_at::<Envelope>),
         ("record", shape_at::<Record>),
+        ("rejected", shape_at::<Rejected>),
         ("spec", shape_at::<VmSpec>),
         ("image", shape_at::<Image>),
         ("disks", shape_at::<Disks>),

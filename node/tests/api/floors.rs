@@ -85,3 +85,28 @@ fn imports_go_down_and_walls_hold() {
     }
     assert!(seen > 50, "only {seen} dependencies were seen");
 }
+
+/// Code that ends a row on which others depend, and the only file in `domain/src` that may contain it.
+const ENDINGS: &[(&str, &str)] = &[
+    ("deleting = true", "vm/deletion.rs"),
+    ("delete::<Vm>", "vm/deletion.rs"),
+    ("deleting: true", "volume/deletion.rs"),
+    ("delete::<Volume>", "volume/deletion.rs"),
+    ("delete::<Snapshot>", "snapshot/decide.rs"),
+    ("delete::<Instance>", "instance/removal.rs"),
+    ("delete::<Image>", "image/decide.rs"),
+    ("delete::<Project>", "project/decide.rs"),
+    ("delete::<Provider>", "provider/decide.rs"),
+];
+
+#[test]
+fn each_kind_of_row_is_deleted_in_one_file() {
+    for (code, file) in ENDINGS {
+        let found = Command::new("grep")
+            .args(["--recursive", "--files-with-matches", "--fixed-strings", code])
+            .current_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/../domain/src"))
+            .output()
+            .unwrap();
+        assert_eq!(String::from_utf8_lossy(&found.stdout).trim(), *file, "{code}");
+    }
+}

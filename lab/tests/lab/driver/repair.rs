@@ -7,7 +7,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use domain::{Revision, instance::Observed, vm::Layer};
+use domain::{Revision, disk::Layer, instance::Observed};
 use drivers::{Driver, conformance::Fixture};
 use serde_json::{Value, json};
 
