@@ -31,6 +31,13 @@ use clap::Subcommand;
 
 use crate::{Session, output::Output, source::catalogue};
 
+/// The commands by topic, for `novacron --help`.
+pub const TOPICS: &str = "  VMs           vm, volume, snapshot, image, project, apply, plan
+  Hosts         host, pool, migration-policy, provider, price
+  Cluster       cluster, setting, token, secret, lock
+  Access        login, logout, issuer, member, credential
+  Monitoring    dashboard, top, event, operation, alert, alert-rule, silence";
+
 /// The operator commands.
 #[derive(Clone, Debug, Subcommand)]
 pub enum Command {

@@ -26,7 +26,7 @@ mod text;
 mod when;
 
 pub use access::{Access, AccessOptions, NewAccess};
-pub use command::Command;
+pub use command::{Command, TOPICS};
 pub use complete::name_completion;
 pub use exit::{Exit, exit_code, is_told};
 pub use finding::{Finding, Verdict, report};

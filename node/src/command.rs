@@ -27,23 +27,19 @@ use novacron::config::location;
 #[derive(Parser)]
 #[command(
     version,
-    after_help = "\
+    after_help = format!("\
 First steps:
   novacron dev         Try a cluster on this machine, with simulated hosts
   novacron init        Create a cluster, with this machine as its first node
   novacron join TOKEN  Add this machine to a cluster; `init` prints the token
 
 Commands by topic:
-  VMs           vm, volume, snapshot, image, project, apply, plan
-  Hosts         host, pool, migration-policy, provider, price
-  Cluster       cluster, setting, token, secret, lock
-  Access        login, logout, issuer, member, credential
-  Monitoring    dashboard, top, event, operation, alert, alert-rule, silence
+{}
   This machine  dev, init, join, run, node, config, doctor, debug
   This program  context, version, completion, man
 
 Exit codes: 0 done, 1 error, 2 wrong usage, 3 no host can run the VM or its operation is stuck (for \
-`run`: the data directory is damaged), 4 not found, 5 conflict, 6 not allowed, 7 timeout, 130 Ctrl-C."
+`run`: the data directory is damaged), 4 not found, 5 conflict, 6 not allowed, 7 timeout, 130 Ctrl-C.", cli::TOPICS)
 )]
 pub(crate) struct Cli {
     #[command(subcommand)]

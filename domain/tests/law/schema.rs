@@ -7,7 +7,9 @@ mod probe;
 
 use std::collections::{BTreeMap, VecDeque};
 
-use novacron_domain::{disk::Disks, envelope::Envelope, image::Image, state::Record, vm::VmSpec};
+use novacron_domain::{
+    disk::Disks, envelope::Envelope, image::Image, rejected::Rejected, state::Record, vm::VmSpec,
+};
 
 use self::probe::{Shape, shape_at};
 
