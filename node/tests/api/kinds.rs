@@ -258,7 +258,7 @@ async fn every_kind_ends_done_or_as_if_it_had_never_begun() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_driver_without_volumes_is_asked_to_discard_a_deleted_vms_disks() {
-    for (lacks_disks, expected) in [(false, "RemoveVolume"), (true, "Discard")] {
+    for (lacks_disks, expected) in [(false, "removevolume"), (true, "discard")] {
         let script = Script::new();
         script.lacks_disks.store(lacks_disks, std::sync::atomic::Ordering::Relaxed);
         let over = script.clone();
@@ -267,7 +267,7 @@ async fn a_driver_without_volumes_is_asked_to_discard_a_deleted_vms_disks() {
         let stage = Stage { client: lab.client(), lab, script, tally: Arc::default() };
         let kinds = Kinds { stage, undone: Mutex::default() };
         let calls = kinds.calls(&Case { pool: true, ..case(Kind::Delete, RUNNING, GONE) }).await;
-        let removals = calls.iter().filter(|call| ["RemoveVolume", "Discard"].contains(&&***call));
+        let removals = calls.iter().filter(|call| ["removevolume", "discard"].contains(&&***call));
         assert_eq!(removals.collect::<BTreeSet<_>>(), [&expected.to_owned()].into(), "{calls:?}");
         kinds.stage.lab.cluster.stop().await;
     }

@@ -15,7 +15,6 @@ const FOLDER_FILES_MAX: usize = 30;
 /// Each line covers one item, even if several have that name.
 const EXCEPTIONS: &[&str] = &[
     "folder domain/src",
-    "folder drivers/libvirt/src",
     "fn actors: hold_lease",
     "fn actors: new",
     "fn chaos-tests: begin",
@@ -26,7 +25,6 @@ const EXCEPTIONS: &[&str] = &[
     "fn cli: run",
     "fn domain: carry_out",
     "fn domain: decide",
-    "fn domain: default",
     "fn domain: defaults",
     "fn domain: definition",
     "fn domain: find",
@@ -36,7 +34,6 @@ const EXCEPTIONS: &[&str] = &[
     "fn lab: add",
     "fn lab: demo",
     "fn node: start",
-    "fn proto: name_of",
     "fn raft-store: recover",
 ];
 
