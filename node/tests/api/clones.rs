@@ -90,7 +90,10 @@ async fn commands_for_all_disks_name_the_volumes_that_they_leave_out() {
         ("vm create copy --from db/golden", &["volume data of VM db is not cloned"]),
         ("vm rollback db golden", &["logs is not rolled back: it was attached after"]),
         ("vm detach db data", &[]),
-        ("vm rollback db golden", &["data is not rolled back: the VM does not have it", "logs is not"]),
+        (
+            "vm rollback db golden",
+            &["data is not rolled back: the VM does not have it", "logs is not"],
+        ),
         ("vm move-disks db --to shared", &["volume logs is not moved"]),
     ];
     for (line, warnings) in cases {
