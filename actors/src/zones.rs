@@ -23,7 +23,7 @@ use crate::{
 use assignment::{ZoneRole, role};
 use credentials::CredentialChecks;
 
-/// Between two looks at whose the zones are.
+/// Interval between checks of the zones' assignment.
 const INTERVAL: Duration = Duration::from_secs(1);
 
 pub(crate) const NAME: &str = "zones";
@@ -32,10 +32,10 @@ pub(crate) struct ZoneSupervisor {
     _present: Present,
 }
 
-/// Who works on a zone.
+/// The host actor of a zone.
 struct Child {
     actor: ActorCell,
-    /// The row for which the zone's driver was made.
+    /// The provider row from which the zone's driver was created.
     provider: Arc<Provider>,
 }
 
@@ -44,9 +44,9 @@ pub(crate) struct ZonesState {
     reporter: Reporter,
     stops: watch::Receiver<bool>,
     children: BTreeMap<HostId, Child>,
-    /// Since when nobody has driven a zone.
+    /// Since when each zone has had no node driving it.
     unattended: BTreeMap<HostId, Instant>,
-    /// What failed, and when it is begun again.
+    /// By zone: its recent failures, and the time of the next attempt.
     failures: BTreeMap<HostId, (Failures, Instant)>,
     checks: CredentialChecks,
 }
@@ -121,18 +121,18 @@ impl Actor for ZoneSupervisor {
         _: ActorRef<Wake>,
         state: &mut ZonesState,
     ) -> Result<(), ActorProcessingErr> {
-        const PATIENCE: Option<Duration> = Some(Duration::from_secs(4));
+        const TIMEOUT: Option<Duration> = Some(Duration::from_secs(4));
         let children = state.children.values();
-        let ending = children.map(|child| child.actor.stop_and_wait(None, PATIENCE));
+        let ending = children.map(|child| child.actor.stop_and_wait(None, TIMEOUT));
         future::join_all(ending).await;
-        // Their drivers know them too.
+        // Break the reference cycle: the drivers refer to this map.
         state.context.zones.hosts().clear();
         Ok(())
     }
 }
 
 impl ZonesState {
-    /// Sees to it that those work whose zones are this node's, or are to be, and nobody else.
+    /// Starts actors for the zones that this node drives or should claim, and stops all others.
     async fn look(&mut self, me: &ActorRef<Wake>) {
         let (context, view) = (self.context.clone(), self.context.store.view());
         let Some(clouds) = &context.clouds else { return };
@@ -165,7 +165,7 @@ impl ZonesState {
             provider.is_some_and(|provider| provider.credentials == child.provider.credentials)
         })
         .await;
-        // Whoever has no actor keeps no lease either: if this node cannot work on a zone, another may.
+        // Stop renewing the leases of zones without an actor, so that another node can take them over.
         context.zones.hosts().retain(|zone, _| self.children.contains_key(zone));
         for (zone, (host, provider)) in wanted {
             let rests = self.failures.get(&zone).is_some_and(|(_, until)| Instant::now() < *until);
@@ -195,14 +195,14 @@ impl ZonesState {
         Ok(())
     }
 
-    /// Ends who is not to go on. What was under way is found again by who comes next.
+    /// Kills the actors for which `goes_on` is false. Their successors find unfinished work in the state.
     async fn end_others(&mut self, goes_on: impl Fn(&HostId, &Child) -> bool) {
-        const PATIENCE: Option<Duration> = Some(Duration::from_secs(1));
+        const TIMEOUT: Option<Duration> = Some(Duration::from_secs(1));
         let all = std::mem::take(&mut self.children).into_iter();
         let (staying, ending): (BTreeMap<_, _>, BTreeMap<_, _>) =
             all.partition(|(zone, child)| goes_on(zone, child));
         self.children = staying;
-        let ending = ending.values().map(|child| child.actor.kill_and_wait(PATIENCE));
+        let ending = ending.values().map(|child| child.actor.kill_and_wait(TIMEOUT));
         future::join_all(ending).await;
     }
 

@@ -1,5 +1,4 @@
-//! Compares builds of NovaCron by turns, with the loads of rows 1, 3, 4, 8 and 13. `scripts/release-build` runs the same
-//! loads to collect a profile.
+//! Compares builds of NovaCron by turns, with the loads of rows 1, 3, 4, 8 and 13.
 
 use std::{
     path::{Path, PathBuf},

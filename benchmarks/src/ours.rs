@@ -92,7 +92,7 @@ impl Ours {
         Ok(())
     }
 
-    /// Stops the nodes in order, so that an instrumented build writes its profile.
+    /// Stops the nodes gracefully, and waits until they have exited.
     ///
     /// # Errors
     /// If a node does not run, or does not stop in time.

@@ -63,7 +63,7 @@ pub(crate) trait OwnsDisks {
     fn deleted_copy(&self) -> Option<Home> {
         None
     }
-    /// Writes the row with other copies.
+    /// Writes the row with these copies.
     fn put_copies(&self, draft: &mut Draft, copies: Copies);
     /// Writes the row after a move has made `to` the current copy.
     fn put_moved(&self, draft: &mut Draft, to: Home, copies: Copies);

@@ -1,4 +1,4 @@
-//! The zones of providers that this node drives, and what opens the clouds that they are in.
+//! The provider zones that this node drives, and the trait that creates their drivers.
 
 use std::{
     collections::BTreeMap,
@@ -22,12 +22,12 @@ use super::LocalHost;
 /// Returns how long a zone's lease is certainly still valid.
 pub type LeaseRemaining = Arc<dyn Fn() -> Duration + Send + Sync>;
 
-/// Opens clouds.
+/// Creates the drivers of cloud zones, and checks credentials.
 pub trait Clouds: Send + Sync {
-    /// The driver of a zone. It changes nothing there once too little is `left`.
+    /// Creates the driver of a zone. The driver makes no changes once too little of the lease is `left`.
     ///
     /// # Errors
-    /// Why there is none, for people.
+    /// A message for users, if the driver cannot be created.
     fn zone(
         &self,
         state: &State,
@@ -35,7 +35,7 @@ pub trait Clouds: Send + Sync {
         left: LeaseRemaining,
     ) -> Result<Arc<dyn Driver>, String>;
 
-    /// Asks each region of a provider whether it accepts the credentials, and lets them list machines.
+    /// Checks that each region of a provider accepts the credentials and allows listing machines.
     fn check_credentials(
         &self,
         state: &State,
@@ -43,7 +43,7 @@ pub trait Clouds: Send + Sync {
     ) -> BoxFuture<'static, Result<(), DriverError>>;
 }
 
-/// The zones that this node drives or asks for, for all who need their drivers.
+/// The zones that this node drives or is claiming. Shared by everything that needs their drivers.
 #[derive(Clone, Default)]
 pub struct Zones {
     hosts: Arc<Mutex<BTreeMap<HostId, Arc<LocalHost>>>>,
@@ -55,30 +55,30 @@ impl Zones {
         self.hosts.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// One of them.
+    /// Returns a zone, if this node drives it or is claiming it.
     #[must_use]
     pub fn get(&self, zone: HostId) -> Option<Arc<LocalHost>> {
         self.hosts().get(&zone).cloned()
     }
 
-    /// All of them.
+    /// Returns all zones that this node drives or is claiming.
     #[must_use]
     pub fn all(&self) -> Vec<Arc<LocalHost>> {
         self.hosts().values().cloned().collect()
     }
 
-    /// Has a driver made for a zone.
+    /// Creates the driver of a zone and registers it.
     pub(crate) fn open(
         &self,
         clouds: &dyn Clouds,
         state: &State,
         host: &Host,
     ) -> Result<Arc<LocalHost>, String> {
-        // Each driver gets a lease of its own: it does not know what the one before it was about to do.
+        // A new boot id gives each driver its own lease: it does not know its predecessor's calls in flight.
         let boot = BootId::from_untyped_uuid(uuid::Uuid::now_v7());
         let (zones, id) = (self.clone(), host.id);
         let left = move || {
-            // One that was replaced has nothing left.
+            // A replaced driver has no lease time left.
             let own = zones.get(id).filter(|host| host.boot == boot);
             own.and_then(|host| host.held_for()).unwrap_or_default()
         };
@@ -88,7 +88,7 @@ impl Zones {
             name: host.name.clone(),
             boot,
             reserved: Capacity::default(),
-            // What is rented is limited by what it costs.
+            // Rented machines are limited by cost, not by capacity.
             offered: Box::new(|_| Capacity::default()),
             driver,
             guard: None,

@@ -1,4 +1,4 @@
-//! Finds out where guests are reached, and tells what has changed.
+//! Polls the guests' IP addresses and reports changes.
 
 use std::{sync::Arc, time::Duration};
 
@@ -19,13 +19,13 @@ use crate::{
     periodic::PeriodicTask,
 };
 
-/// Who is not known to be reached is asked for in each turn, the others in each of so many.
+/// Guests with known addresses are polled once in this many runs, the others in every run.
 const SELDOM: u64 = 6;
 
 #[derive(Default)]
 pub(super) struct Addresses {
     turns: u64,
-    /// Questions to hosts: a provider that does not answer delays no other host.
+    /// One task per host, so that an unresponsive provider delays no other host.
     errands: Errands<HostId, ()>,
 }
 
@@ -35,7 +35,7 @@ impl PeriodicTask for Addresses {
 
     async fn run(&mut self, context: &NodeContext) {
         let state = context.store.view().state.clone();
-        // Older nodes would stop at what is told here.
+        // Older releases would stop at this command.
         if !state.has(Feature::GuestAddresses) {
             return;
         }
@@ -73,11 +73,11 @@ fn has_network(instance: &Instance) -> bool {
         && !instance.spec.nics.is_empty()
 }
 
-/// Asks a host's driver; the answer is what is not known yet.
+/// Polls a host's driver, and returns the addresses that have changed.
 async fn find(host: &LocalHost, guests: Vec<Arc<Instance>>) -> Vec<Reached> {
-    /// Questions at one time.
+    /// Concurrent driver calls.
     const PARALLEL: usize = 8;
-    /// How long a driver may take: an agent that hangs has five seconds.
+    /// Timeout of a driver call. The driver itself waits 5 s for a hanging guest agent.
     const TIMEOUT: Duration = Duration::from_secs(15);
     let asked = stream::iter(guests).map(|instance| async move {
         let answer = tokio::time::timeout(TIMEOUT, host.driver.addresses(instance.vm)).await;

@@ -26,16 +26,16 @@ use crate::{
     periodic::{On, PeriodicTask},
 };
 
-/// How long a receiver may take.
+/// Timeout of a request to a receiver.
 const TIMEOUT: Duration = Duration::from_secs(10);
-/// Before a notice that failed is told again: at first, and at most.
+/// First and longest delay before a failed notification is retried.
 const RETRY_MIN: Duration = Duration::from_secs(2);
 const RETRY_MAX: Duration = Duration::from_secs(60);
-/// Alertmanager takes what it does not hear of again for over.
+/// Refresh interval. Alertmanager resolves alerts that are not sent again.
 const REPEAT: Duration = Duration::from_secs(60);
-/// For how long it may believe what it heard last.
+/// How long Alertmanager keeps an alert firing without a refresh.
 const ALERT_TTL: Duration = Duration::from_secs(300);
-/// A voter not heard of for this long is silent, milliseconds.
+/// A voter that has not responded for this long is reported as unreachable, ms.
 const SILENCE_MS_MAX: u64 = 5_000;
 
 #[derive(Default)]
@@ -52,8 +52,8 @@ struct Telling {
     at: Instant,
 }
 
-/// What receivers, by their numbers, have taken last of an alert: its state, and since when it fires. So nobody is told
-/// again because another did not take it.
+/// By receiver index and alert: the state and firing time last delivered. So one receiver's failure causes no
+/// duplicates at the others.
 type LastDelivered = Arc<Mutex<BTreeMap<(usize, AlertKey), (AlertState, u64)>>>;
 
 impl Drop for Alerts {
@@ -96,7 +96,7 @@ impl PeriodicTask for Alerts {
             heard.retain(|(_, alert), _| state.alerts.contains_key(alert));
             drop(heard);
             for notice in notices {
-                self.tell(context, state, notice);
+                self.notify(context, state, notice);
             }
         }
         if self.next_repeat.is_none_or(|next| Instant::now() >= next)
@@ -109,7 +109,7 @@ impl PeriodicTask for Alerts {
 }
 
 impl Alerts {
-    fn tell(&mut self, context: &NodeContext, state: &State, notice: Notice) {
+    fn notify(&mut self, context: &NodeContext, state: &State, notice: Notice) {
         let times = match self.under_way.get(&notice.operation) {
             Some(telling) => {
                 let pause = (RETRY_MIN * 2_u32.saturating_pow(telling.times.min(8))).min(RETRY_MAX);
@@ -120,7 +120,7 @@ impl Alerts {
             }
             None => 0,
         };
-        // What is only pending is nobody's business, and what is silenced meanwhile waits.
+        // Pending alerts are not sent. Alerts that were silenced in the meantime wait.
         let now_ms = wall_ms();
         let told = |alert: &&Alert| {
             alert.state != AlertState::Pending && state.silence_of(alert, now_ms).is_none()
@@ -137,8 +137,8 @@ impl Alerts {
         self.under_way.insert(notice.operation, telling);
     }
 
-    /// Tells Alertmanagers of all that fires and that they may have heard of; also where there is a silence by now: they
-    /// would take it for over.
+    /// Resends all firing alerts that Alertmanagers may know. That includes silenced ones, which they would otherwise
+    /// resolve.
     fn repeat(context: &NodeContext, state: &State) -> Option<JoinHandle<()>> {
         let told =
             |alert: &&Arc<Alert>| alert.state == AlertState::Firing && alert.told != Told::Nothing;
@@ -163,9 +163,10 @@ impl Alerts {
     }
 }
 
-/// How the voters are, as the leader hears of them.
+/// Returns the health of the voters, as the leader sees it.
 fn voters(store: &Store) -> Voters {
-    /// One that is not heard of for so long is not counted on, as by [`Status::losable`](raft_store::Status::losable).
+    /// A voter that has not responded for longer counts as failed, as in
+    /// [`Status::losable`](raft_store::Status::losable).
     const COUNTED_ON_MS: u64 = 2_000;
     let status = store.status();
     let silent_for = |voter: &NodeId, ms_max: u64| {
@@ -191,7 +192,7 @@ async fn propose(store: &Store, command: AlertCommand) {
     }
 }
 
-/// Tells every receiver what it has not taken yet, and the cluster what came of it.
+/// Sends each receiver the alerts that it has not accepted yet, and reports the result to the cluster.
 async fn deliver(
     store: Store,
     receivers: Arc<[Receiver]>,
@@ -235,10 +236,10 @@ async fn deliver(
     propose(&store, AlertCommand::Notified { operation, answer, told }).await;
 }
 
-/// Tells one receiver. Where it is told the same again it is by the same key.
+/// Sends a payload to one receiver. `key` is the idempotency key, which is the same for a retry.
 async fn send(receiver: &Receiver, payload: &Payload, key: Option<String>) -> Result<(), String> {
     let failed = |error: reqwest::Error| {
-        // The address may have a secret in it.
+        // The URL may contain a secret.
         let why = error.without_url();
         let mut text = why.to_string();
         let mut cause = std::error::Error::source(&why);
@@ -269,14 +270,14 @@ async fn send(receiver: &Receiver, payload: &Payload, key: Option<String>) -> Re
     if status.is_success() {
         return Ok(());
     }
-    // What it says beside that is not passed on: it may repeat what it was sent, the credential too.
+    // Leave out the response body: it may echo the request, including the credential.
     Err(format!("it answers {status}"))
 }
 
 fn client(receiver: &Receiver) -> Result<reqwest::Client, reqwest::Error> {
-    // Another part of the program may have chosen it before; it is the same one.
+    // Another part of the program may have installed the same provider already.
     let _ = rustls::crypto::ring::default_provider().install_default();
-    // A receiver that sends one elsewhere has not taken anything.
+    // A redirect counts as a failed delivery.
     let redirect = reqwest::redirect::Policy::none();
     let mut builder = reqwest::Client::builder().timeout(TIMEOUT).redirect(redirect);
     if let Some(authority) = &receiver.authority {

@@ -1,5 +1,4 @@
-//! Reports what a node knows of itself: decisions about full disks rest on the report, never on a
-//! node's own look at its disk.
+//! Reports this node's health. Decisions about full disks are based on this report, never on a node's local check.
 
 use std::time::{Duration, Instant};
 
@@ -18,16 +17,16 @@ use crate::{
     periodic::PeriodicTask,
 };
 
-/// Between two reports when nothing has changed that decisions rest on.
+/// Interval between reports while nothing relevant changes.
 const INTERVAL: Duration = Duration::from_secs(30);
 
-/// A host may not be driven for so long after its node was started: drivers start too.
+/// A failure to drive a host is reported only after this long, since drivers need time to start.
 const SETTLING: Duration = Duration::from_secs(5);
 
 #[derive(Default)]
 pub(super) struct Health {
     told: Option<Instant>,
-    /// The slowest sync since then.
+    /// The slowest sync since the last report.
     slowest_sync_ms: u32,
 }
 
@@ -61,7 +60,7 @@ impl PeriodicTask for Health {
                 && node.protocol_max == report.protocol_max
                 && node.peer_address == report.peer_address
                 && node.api_address == report.api_address
-                // Reasons change their words again and again.
+                // Compare only the hosts: the wording of the reasons keeps changing.
                 && node.hosts_not_taken_up.keys().eq(report.hosts_not_taken_up.keys())
         });
         let is_due = self.told.is_none_or(|told| told.elapsed() >= INTERVAL);
@@ -82,8 +81,8 @@ impl PeriodicTask for Health {
     }
 }
 
-/// Whether this node's clock says something else than it told: it was set, or nobody led for a while. Entries get their
-/// wall time by what nodes told.
+/// Whether this node's wall clock deviates from its last report, because it was set or there was no leader for a while.
+/// The wall time of entries is derived from these reports.
 fn clock_was_set(state: &State, node: NodeId) -> bool {
     let told = state.condition_of(node).filter(|condition| condition.wall_ms > 0);
     told.is_some_and(|condition| {

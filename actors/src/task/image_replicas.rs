@@ -1,4 +1,4 @@
-//! Keeps copies of images on enough nodes, and drops files that no image has.
+//! Keeps copies of images on enough nodes, and removes files that no image uses.
 
 use std::{io, time::Duration};
 
@@ -16,7 +16,7 @@ impl PeriodicTask for ImageReplicas {
 
     async fn run(&mut self, context: &NodeContext) {
         let (store, files) = (&context.store, &context.images);
-        // A node that was removed hears of nobody any more: it finds out by asking.
+        // A removed node gets no more messages, so it learns of its removal only through a request like this.
         let Ok(view) = store.read(Consistency::Linearizable).await else { return };
         let (state, me) = (&view.state, store.node());
         if !state.nodes.contains_key(&me) {
@@ -37,7 +37,7 @@ impl PeriodicTask for ImageReplicas {
             if state.has(Feature::ImageSizes)
                 && let Some(disk_mib) = files.measure(image)
             {
-                // Some of its VMs are counted each time, and it has a size when all are.
+                // Each command updates some of the image's VMs. The image gets its size once all are done.
                 let measured = ImageCommand::Measured { image: image.id, disk_mib };
                 if let Err(error) = store.propose_as_node(Command::Image(measured)).await {
                     tracing::debug!(%error, image = %image.name, "its size was not reported");
@@ -47,12 +47,12 @@ impl PeriodicTask for ImageReplicas {
     }
 }
 
-/// Drops files that no image has had for some time.
+/// Removes files that no image has used for an hour.
 async fn drop_unneeded(store: &Store, files: &ImageFiles) -> io::Result<()> {
     if files.unneeded(&store.view().state)?.is_empty() {
         return Ok(());
     }
-    // This node may be behind, and not know yet of the image that needs them.
+    // This node's view may be stale, and lack the image that uses them.
     let Ok(newest) = store.read(Consistency::Linearizable).await else { return Ok(()) };
     for file in files.unneeded(&newest.state)? {
         tracing::info!(file = %file.display(), "removing an image file that no image uses");

@@ -1,4 +1,5 @@
-//! Renews the leases of all of this node's hosts, zones too, in one entry per second, and tells the hosts' guards.
+//! Renews the leases of all of this node's hosts and zones in one entry per second, and passes the renewals to the
+//! guards.
 
 use std::{sync::Arc, time::Duration};
 
@@ -25,8 +26,8 @@ impl PeriodicTask for LeaseRenewal {
     async fn run(&mut self, context: &NodeContext) {
         let store = &context.store;
         for rows in guarding::renewable(store, &context.driven()).chunks(limit::BATCH_MAX) {
-            // Before anything is sent: what the guards count from must not lie later than what the
-            // others count from.
+            // Take the time before proposing: the guards must not count the lease from a later time than the cluster
+            // does.
             let (asked, answers) =
                 (since_boot(), store.view().state.has(Feature::RenewalResponses));
             let renew = HostCommand::Renew(rows.iter().map(|(_, row)| *row).collect());
@@ -49,14 +50,14 @@ impl PeriodicTask for LeaseRenewal {
     }
 }
 
-/// A state by which guards may be told what leases were extended.
+/// Returns a view from which the guards may be given the renewed leases.
 ///
-/// That is any which knows the grants, if the `answer` says whose leases were extended, as it does from protocol 5 on. A
-/// fence is given with one grant, which alone says how long the lease lasts; and a lease that was extended under a fence
-/// was held under it when that was decided. This node knows the grants, since it named their fences. So the guards of a
-/// node that is slow to apply entries are told in time.
+/// From protocol 5 on, the `answer` lists the renewed leases, and any view that includes their grants will do. Each
+/// fence belongs to one grant, which alone sets the lease's TTL, and a lease renewed under a fence was held under it
+/// when the renewal was applied. This node's view includes the grants, since it proposed their fences. So the guards
+/// get renewals in time even if this node is slow to apply entries.
 ///
-/// Before that this node must have applied the entry, and see that it still holds the leases.
+/// Before protocol 5, this node must apply the entry and check that it still holds the leases.
 async fn after(store: &Store, answer: &Outcome, says_whose: bool) -> Option<Arc<View>> {
     if says_whose {
         return Some(store.view());

@@ -1,4 +1,4 @@
-//! What VMs and hosts use is measured every ten seconds, on their own node.
+//! Samples the usage of this node's hosts and their VMs every 10 s.
 
 use std::{
     collections::BTreeMap,
@@ -23,9 +23,9 @@ use crate::{
 
 #[derive(Default)]
 pub(super) struct Monitor {
-    /// What was counted last, and when.
+    /// The previous counters, and when they were read.
     counted: BTreeMap<Measured, (Instant, Usage)>,
-    /// The last ten seconds that were measured.
+    /// Number of the last 10 s slot that was sampled.
     last: u64,
     turns: u64,
 }
@@ -51,7 +51,7 @@ impl PeriodicTask for Monitor {
             if let Some((before, old)) = self.counted.get(&of) {
                 let sample = rates(*old, usage, at.duration_since(*before));
                 samples.insert(of, sample);
-                // What a simulated host uses is what its VMs use.
+                // A simulated host's usage is the sum of its VMs' usage.
                 if let Some(host) = host {
                     let whole: &mut Sample = samples.entry(Measured::Host(host)).or_default();
                     *whole = whole.and(sample);
@@ -62,7 +62,7 @@ impl PeriodicTask for Monitor {
         self.counted = next;
         let (monitor, state) = (&context.monitor, &view.state);
         self.turns += 1;
-        // Once an hour, and not at once: a node that has just begun may not know yet what there is.
+        // Once an hour, but not at startup, when the node's state may still be incomplete.
         let sweeps = self.turns.is_multiple_of(360);
         monitor.note(at_s, samples);
         monitor.write_some();
@@ -74,7 +74,7 @@ impl PeriodicTask for Monitor {
     }
 }
 
-/// Whether a file is of something that is there.
+/// Whether a file belongs to an existing VM or host.
 fn is_wanted(state: &State, file: &str) -> bool {
     match file.split_once('-') {
         Some(("vm", id)) => id.parse().is_ok_and(|id: VmId| state.vms.contains_key(&id)),
@@ -83,16 +83,16 @@ fn is_wanted(state: &State, file: &str) -> bool {
     }
 }
 
-/// What was counted: of what, the host that it is a part of, when, and how much.
+/// A reading: the subject, the simulated host to which it adds, the time, and the counters.
 type Counted = (Measured, Option<HostId>, Instant, Usage);
 
-/// Asks the drivers for all guests that run, and the machine.
+/// Reads the counters of this machine and of all running guests.
 async fn count(hosts: &[std::sync::Arc<LocalHost>], state: &State) -> Vec<Counted> {
-    /// Questions at one time.
+    /// Concurrent driver calls.
     const PARALLEL: usize = 16;
-    /// How long a driver may take.
+    /// Timeout of one call.
     const TIMEOUT: Duration = Duration::from_secs(5);
-    /// How long all of them may: the next turn is not to be late.
+    /// Timeout of all calls together, so that the next run is not delayed.
     const TURN: Duration = Duration::from_secs(8);
     let end = tokio::time::Instant::now() + TURN;
     let machine = machine_load::usage();
@@ -127,7 +127,8 @@ async fn count(hosts: &[std::sync::Arc<LocalHost>], state: &State) -> Vec<Counte
     reason = "what is shown to people"
 )]
 fn rates(old: Usage, new: Usage, within: Duration) -> Sample {
-    // A guest that began anew is counted anew. When a disk or a card has gone, what it had counted has.
+    // A restarted guest's counters start from zero. A counter also drops when a disk or NIC is removed; its rate is
+    // then 0.
     let old = if new.cpu_ns < old.cpu_ns { Usage::default() } else { old };
     let rate = |old: u64, new: u64| {
         let grown = new.saturating_sub(old);
@@ -148,7 +149,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_has_gone_was_not_used() {
+    fn decreasing_counters_give_no_false_usage() {
         let old = Usage { cpu_ns: 5_000_000_000, network_sent_bytes: 1_000, ..Usage::default() };
         let within = Duration::from_secs(10);
         for (new, cpus, sent, what) in [

@@ -1,7 +1,7 @@
-//! Reads what can be rented in the regions whose zones this node drives, and for how much, once a day.
+//! Reads the machine types and prices of the regions whose zones this node drives, once a day.
 //!
-//! What a VM may cost is checked against these prices. So a reading that says something very different is not believed
-//! before a person has looked.
+//! The cost limits of VMs are checked against these prices, so a large change is accepted only after an admin confirms
+//! it.
 
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
@@ -25,28 +25,29 @@ use crate::{
     periodic::PeriodicTask,
 };
 
-/// From one reading of a region to the next, and after one that failed.
+/// Interval between readings of a region. `RETRY` is the delay after a failure.
 const INTERVAL: Duration = Duration::from_millis(INTERVAL_MS);
 const INTERVAL_MS: u64 = 24 * 3_600_000;
 const RETRY: Duration = Duration::from_secs(60);
-/// After a reading in which the spot prices disappeared. Drivers leave them out if they cannot read them.
+/// Delay after a reading in which the spot prices disappeared. Drivers leave them out if they cannot read them.
 const RETRY_SPOT: Duration = Duration::from_secs(600);
 
 /// A region of a provider.
 type Key = (ProviderId, String);
 
-/// What came of the last reading of a region.
+/// The result of a region's last reading.
 struct Reading {
     /// When the next one is due.
     next: Instant,
-    /// When the provider had been updated last, if the reading was not believed. Whoever updates it again believes it.
+    /// If the reading was held back as suspicious: the revision of the provider's last update. Another update confirms
+    /// it.
     doubted: Option<Revision>,
 }
 
 #[derive(Default)]
 pub(super) struct Offers {
     readings: BTreeMap<Key, Reading>,
-    /// Those that are under way.
+    /// Readings in progress.
     errands: Errands<Key, Reading>,
 }
 
@@ -56,7 +57,7 @@ impl PeriodicTask for Offers {
 
     async fn run(&mut self, context: &NodeContext) {
         let (store, state) = (&context.store, context.store.view().state.clone());
-        // One zone of each region answers for all.
+        // Query each region through one of its zones.
         let mut regions: BTreeMap<Key, Arc<LocalHost>> = BTreeMap::new();
         for local in context.zones.all() {
             let host = guarding::held(store, &state, &local);
@@ -79,13 +80,13 @@ impl PeriodicTask for Offers {
     }
 }
 
-/// Whether a person has updated a provider since a reading was doubted.
+/// Whether an admin has updated the provider since a reading was held back.
 fn was_updated(state: &State, provider: ProviderId, doubted: Option<Revision>) -> bool {
     let row = state.providers.get(&provider);
     row.zip(doubted).is_some_and(|(row, doubted)| row.updated != doubted)
 }
 
-/// Reads the offers of a region, and takes them over if they have changed.
+/// Reads a region's offers, and proposes them if they have changed.
 async fn read(
     store: &Store,
     state: &State,
@@ -119,7 +120,7 @@ async fn read(
     offers.sort_unstable_by_key(|offer| (offer.price_micros_per_hour == 0, offer.clone()));
     offers.truncate(limit::OFFERS_MAX);
     offers.sort_unstable();
-    // The same prices with a newer date are worth an entry a day, whoever drives the zone meanwhile.
+    // Unchanged prices with a newer date are recorded once a day at most, even if the zone moves to another node.
     let is_same = |old: &Arc<Region>| {
         old.offers == offers
             && priced_wall_ms < old.priced_wall_ms + INTERVAL_MS
@@ -146,8 +147,8 @@ async fn read(
     }
 }
 
-/// Why new offers are not believed, if they are not: a fifth of the machine types that could be rented cannot be any more,
-/// or the price of one has more than doubled or halved.
+/// Returns why new offers need confirmation, if they do: a fifth of the priced machine types has disappeared, or a
+/// price has more than doubled or halved.
 fn suspicious_change(old: &[Offer], new: &[Offer]) -> Option<String> {
     let prices = |offers: &[Offer]| -> BTreeMap<String, u64> {
         let priced = offers.iter().filter(|offer| offer.price_micros_per_hour > 0);
@@ -170,7 +171,7 @@ fn suspicious_change(old: &[Offer], new: &[Offer]) -> Option<String> {
 mod tests {
     use super::*;
 
-    /// Machine types that are called by their numbers, with these prices.
+    /// Returns numbered machine types with these prices.
     fn offers(prices: &[u64]) -> Vec<Offer> {
         let offer = |(number, price): (usize, &u64)| Offer {
             price_micros_per_hour: *price,
@@ -186,7 +187,7 @@ mod tests {
     }
 
     #[test]
-    fn only_small_changes_are_taken_over_unseen() {
+    fn only_small_changes_are_accepted_without_confirmation() {
         let check = |old: &[u64], new: &[u64], doubted: Option<&str>| {
             let found = suspicious_change(&offers(old), &offers(new));
             assert_eq!(found.as_deref(), doubted, "{old:?} to {new:?}");
@@ -203,7 +204,7 @@ mod tests {
             &[10, 10, 10, 10, 0],
             Some("1 of 5 machine types are gone or have no price"),
         );
-        // One without a price could not be rented before either.
+        // A type without a price could not be rented before either.
         check(&[0, 10], &[10, 10], None);
         check(&[0, 0, 0], &[], None);
         check(&[10, 20], &[], Some("2 of 2 machine types are gone or have no price"));

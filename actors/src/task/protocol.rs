@@ -24,7 +24,7 @@ impl PeriodicTask for Protocol {
     async fn run(&mut self, NodeContext { store, .. }: &NodeContext) {
         let (now, to) = {
             let state = &store.view().state;
-            // A leader that is older than all others does not know what it would be asking for.
+            // Never propose a protocol that this leader does not support itself.
             (state.protocol_version, state.protocol_common().min(PROTOCOL_VERSION))
         };
         if to <= now {

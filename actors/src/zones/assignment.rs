@@ -1,5 +1,5 @@
-//! Which node drives which zone. Any could: each has a place in the order in which nodes ask for the zones of a region, and
-//! waits for its turn. So usually one gets them all, and knows all that is asked of the region.
+//! Assigns zones to nodes. Any node can drive a zone. For each region, nodes claim in a fixed order with increasing
+//! delays. So one node usually gets all zones of a region, and sees all requests to it.
 
 use std::time::Duration;
 
@@ -10,22 +10,22 @@ use domain::{
 };
 use newtype_uuid::GenericUuid;
 
-/// What a node has to do with a zone.
+/// A node's role for a zone.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum ZoneRole {
-    /// It drives it.
+    /// The node drives the zone.
     Drives,
-    /// It asks for it once nobody has driven it for so long.
+    /// The node claims the zone once no node has driven it for this long.
     Standby(Duration),
-    /// Another node drives it, or nobody may.
+    /// Another node drives the zone, or none may.
     None,
 }
 
-/// What `node` has to do with a host.
+/// Returns the role of `node` for a host.
 pub(super) fn role(state: &State, host: &Host, node: NodeId) -> ZoneRole {
-    /// Between two nodes that ask.
+    /// Delay per position in the order.
     const TURN: Duration = Duration::from_secs(2);
-    /// Nodes that are gone or rent nothing do not hold the others up for ever.
+    /// Caps the delay, so that nodes that are down or drive no zones cannot hold up the others for long.
     const TURNS_MAX: usize = 10;
     let provider = host.zone().and_then(|zone| state.providers.get(&zone.provider));
     let Some((zone, provider)) = host.zone().zip(provider) else { return ZoneRole::None };
@@ -40,7 +40,7 @@ pub(super) fn role(state: &State, host: &Host, node: NodeId) -> ZoneRole {
     ZoneRole::Standby(TURN * u32::try_from(before.min(TURNS_MAX)).unwrap_or(u32::MAX))
 }
 
-/// How many of `nodes` ask for the zones of a region before `node` does.
+/// Returns the position of `node` in the order in which `nodes` claim a region's zones.
 fn turn(
     [provider, region]: [&[u8]; 2],
     nodes: impl Iterator<Item = NodeId>,
@@ -55,7 +55,7 @@ fn turn(
 mod tests {
     use super::*;
 
-    /// The nodes in the order in which they ask for the zones of a region.
+    /// Returns the nodes in the order in which they claim a region's zones.
     fn order(region: &str, nodes: &[NodeId]) -> Vec<NodeId> {
         let mut order = nodes.to_vec();
         let place = |node| turn([b"provider", region.as_bytes()], nodes.iter().copied(), node);
@@ -66,13 +66,13 @@ mod tests {
     }
 
     #[test]
-    fn one_node_after_the_other_asks_and_not_always_the_same_first() {
+    fn claim_order_is_stable_and_differs_by_region() {
         let nodes = [1, 2, 3, 4, 5];
         let mut first = std::collections::BTreeSet::new();
         for region in ["eu-central-1", "eu-west-1", "us-east-1", "us-east-2", "RegionOne", "fsn1"] {
             let whole = order(region, &nodes);
             first.insert(whole[0]);
-            // Without the first the others keep their order: so one takes over.
+            // Without the first node the others keep their order, so a single one takes over.
             let mut rest = whole[1..].to_vec();
             rest.sort_unstable();
             assert_eq!(order(region, &rest), whole[1..], "{region}");

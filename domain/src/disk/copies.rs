@@ -1,26 +1,26 @@
-//! The copies of a volume's files, or of a VM's own disks. One of them counts, and the row says which.
+//! The copies of a volume's files, or of a VM's own disks. The row records which copy is current.
 //!
 //! ```text
-//!  moved        a host copies the files to where they go, under a number that the log gave out
-//!  no VM has them: they are there, whole and on disk ──▶ one entry: that copy counts, the old one is to be removed
-//!  called off, or the host is lost                   ──▶ the old copy counts as ever, the new one is to be removed
+//!  a move begins: a host copies the files to the destination, under a copy number assigned by the log
+//!  not used by a VM: the copy is complete and synced ──▶ one entry: it is current, the old copy is to be removed
+//!  cancelled, or the host is lost                    ──▶ the old copy stays current, the new one is to be removed
 //!
-//!  a VM has them: nothing is left to be copied       ──▶ one entry: the copy may take the place of the old one
-//!  the guest writes to the copy                      ──▶ one entry: that copy counts, the old one is to be removed
+//!  used by a VM: nothing is left to copy             ──▶ one entry: the host may pivot to the new copy
+//!  the guest writes to the new copy                  ──▶ one entry: it is current, the old copy is to be removed
 //! ```
 //!
-//! Between the last two entries the files themselves say which copy counts, disk by disk, so that a guest need not stand still
-//! until the log has heard of it. Nobody can call the move off any more. If the host is lost then, and no VM has the files,
-//! another host looks at the copy.
+//! Between the last two entries the files themselves record which copy is current, disk by disk, so the guest need not
+//! be paused until the pivot is in the log. The move can no longer be cancelled. If the host is lost at that point, and
+//! no VM uses the files, another host inspects the copy.
 //!
-//! No number comes twice, so what an attempt has left behind is never taken for the files.
+//! Each move gets a new number, so the leftovers of an attempt are never mistaken for the current files.
 
 use serde::{Deserialize, Serialize};
 
 use super::{Copied, Files, Home, Place, Whose};
 use crate::id::{HostId, OperationId};
 
-/// That files are being moved.
+/// A move of disk files that is in progress.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Moving {
@@ -28,61 +28,61 @@ pub struct Moving {
     pub operation: OperationId,
     /// The host that copies the files.
     pub host: HostId,
-    /// Where they go.
+    /// The destination.
     pub to: Home,
-    /// Whether the copy may have taken the place of the old one.
+    /// Whether the host may already have pivoted to the new copy.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub pivots: bool,
 }
 
-/// Which copies there are.
+/// The copies of one row's disk files.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Copies {
-    /// The number of the one that counts.
+    /// The number of the current copy.
     #[serde(skip_serializing_if = "crate::state::is_zero")]
     pub counts: u64,
-    /// The one that is to count.
+    /// The move in progress, whose copy is to become current.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub moving: Option<Moving>,
-    /// Those that are to be removed.
+    /// Unused copies that are to be removed.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub left: Vec<Home>,
 }
 
 impl Copies {
-    /// Whether there is nothing to tell of them.
+    /// Whether only the original copy exists, which is the default.
     pub(crate) fn is_one(&self) -> bool {
         *self == Copies::default()
     }
 
-    /// Whether hosts have something to do with them.
+    /// Whether hosts have files to copy or remove.
     pub(crate) fn has_errands(&self) -> bool {
         self.moving.is_some() || !self.left.is_empty()
     }
 
-    /// With a move that begins.
+    /// Returns the copies with `moving` as the move in progress.
     pub(crate) fn with(&self, moving: Moving) -> Copies {
         Copies { moving: Some(moving), ..self.clone() }
     }
 
-    /// The move to this copy, if that is wanted still.
+    /// Returns the move in progress, if its destination has this copy number.
     pub(crate) fn move_to(&self, copy: u64) -> Option<&Moving> {
         self.moving.as_ref().filter(|moving| moving.to.copy == copy)
     }
 
-    /// Where the copy lies that may have taken the place of the one that counts.
+    /// Returns the move's destination, if the host may already have pivoted to it.
     pub(crate) fn pivots_to(&self) -> Option<&Home> {
         self.moving.as_ref().filter(|moving| moving.pivots).map(|moving| &moving.to)
     }
 
-    /// The same, as a host finds it.
+    /// Like `pivots_to`, in the form that drivers use.
     pub(crate) fn may_count(&self, of: Whose) -> Option<Files> {
         self.pivots_to().map(|home| home.files(of))
     }
 
-    /// After a host has told how far it is with files that a VM has: once nothing remains to be copied, the copy may take
-    /// their place.
+    /// Applies a host's progress report about files that a VM uses. Once nothing remains to be copied, the host may
+    /// pivot.
     pub(crate) fn told(&self, copied: &Copied) -> Copies {
         let is_in_step = match copied {
             Copied::Partly(progress) => progress.remaining_bytes == 0,
@@ -94,34 +94,35 @@ impl Copies {
         Copies { moving, ..self.clone() }
     }
 
-    /// With a move that may have come to its end, although nobody has told.
+    /// Marks the move as possibly pivoted, without a report from its host. `None` if there is no move.
     pub(crate) fn past_recall(&self) -> Option<Copies> {
         let moving = Moving { pivots: true, ..self.moving.clone()? };
         Some(Copies { moving: Some(moving), ..self.clone() })
     }
 
-    /// Without the move that this operation asked for, if it can still be called off.
+    /// Cancels this operation's move. `None` if it has no move, or the host may have pivoted.
     pub(crate) fn undone(&self, operation: OperationId) -> Option<Copies> {
         let moving = self.moving.as_ref()?;
         let can_be = moving.operation == operation && !moving.pivots;
         can_be.then(|| self.without_move())
     }
 
-    /// With the copy that was to count among those that are to be removed.
+    /// Drops the move, and lists its copy for removal.
     pub(crate) fn without_move(&self) -> Copies {
         let coming = self.moving.iter().map(|moving| moving.to.clone());
         let left = self.left.iter().cloned().chain(coming).collect();
         Copies { counts: self.counts, moving: None, left }
     }
 
-    /// After the copy has come about: it counts, and the one from before is to be removed.
+    /// Completes the move: its copy becomes current, and `before` is listed for removal.
     pub(crate) fn arrived(&self, before: Option<Home>) -> Copies {
         let counts = self.moving.as_ref().map_or(self.counts, |moving| moving.to.copy);
         let left = self.left.iter().cloned().chain(before).collect();
         Copies { counts, moving: None, left }
     }
 
-    /// After some are gone. If the one that was to count was lost with its host, the old one counts as ever.
+    /// Drops the copies that no longer exist. If the move's destination was lost with its host, the old copy stays
+    /// current.
     pub(crate) fn after_removal(&self, is_gone: impl Fn(&Home) -> bool) -> Copies {
         let left = self.left.iter().filter(|home| !is_gone(home)).cloned().collect();
         let moving = self.moving.clone().filter(|moving| !is_gone(&moving.to));
@@ -134,7 +135,7 @@ impl Copies {
         Copies { left: left.cloned().collect(), ..Copies::default() }
     }
 
-    /// Whether they go to a host, from a pool.
+    /// Whether the files are moving from a pool to a host.
     pub(crate) fn come_to_host(&self) -> bool {
         self.moving.as_ref().is_some_and(|moving| matches!(moving.to.place, Place::Host(_)))
     }

@@ -14,48 +14,49 @@ use crate::{
     volume::{Attachment, Volume},
 };
 
-/// All that is wanted of a VM's disks beside its spec.
+/// The desired state of a VM's disks, in addition to its spec.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Disks {
-    /// Counts what was asked of the VM's disks and cards. Who has done all of it says the same number.
+    /// The number of requested changes to the VM's disks and NICs. A driver that has applied them all reports the same
+    /// number.
     #[serde(skip_serializing_if = "is_zero")]
     pub changes: u32,
-    /// The layers with which snapshots begin, in order. What lies below each is kept as it is; layers of which nobody
-    /// needs the boundary are merged.
+    /// The layers that snapshots began, in order. The content below each must be preserved. Layers whose boundary no
+    /// snapshot needs are merged.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub kept: Vec<Layer>,
-    /// Whether the newest layer begins only with the guest's file systems frozen, or not at all.
+    /// Whether the newest layer may begin only while the guest's file systems are frozen.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub must_freeze: bool,
-    /// The way back that is still to be gone.
+    /// The pending rollback.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub rollback: Option<Rollback>,
-    /// What the disks begin with, if that is another VM's snapshot.
+    /// The snapshot of another VM from which the disks are cloned.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub origin: Option<Origin>,
-    /// Whether the first disks came with a guest that was adopted, and the image brings none.
+    /// Whether the VM's own disks came from an adopted guest, not from the image.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub adopted: bool,
-    /// The number of the copy of the first disks that counts.
+    /// The number of the current copy of the VM's own disks.
     #[serde(skip_serializing_if = "is_zero")]
     pub copy: u64,
-    /// The copy that counts instead of it, disk by disk, as soon as the files say so.
+    /// The destination of a move. It replaces the current copy, disk by disk, once the files record the pivot.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub may_count: Option<Files>,
-    /// The volumes that the VM has, in the order of attaching.
+    /// The attached volumes, in the order of attachment.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub volumes: Vec<Plugged>,
 }
 
 impl Disks {
-    /// Whether the first disks are those of a guest that was there before its VM: they are never made.
+    /// Whether the VM's own disks are the original files of an adopted guest. Drivers never create those.
     #[must_use]
     pub const fn are_taken_over(&self) -> bool {
         self.adopted && self.origin.is_none() && self.copy == 0
     }
 
-    /// Whether a copy of some of them may count that has no place in the log yet.
+    /// Whether any disk may have pivoted to a copy that the log does not yet record as current.
     #[must_use]
     pub fn may_move(&self) -> bool {
         let mut volumes = self.volumes.iter();
@@ -63,60 +64,61 @@ impl Disks {
     }
 }
 
-/// Disks go back to what a snapshot keeps. The guest must have ended.
+/// A rollback of disks to a snapshot. The guest must have ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Rollback {
-    /// The layer that is written from then on.
+    /// The new layer, which is written after the rollback.
     pub layer: Layer,
-    /// The snapshot's: `layer` begins with what lies below it.
+    /// The snapshot's layer. `layer` is based on the content below it.
     pub to: Layer,
 }
 
-/// Disks that begin as another VM's were.
+/// The source of cloned disks: a snapshot of another VM.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Origin {
-    /// The other VM.
+    /// The source VM.
     pub vm: VmId,
-    /// Its snapshot's layer: the disks begin with what lies below it.
+    /// The snapshot's layer. The clone starts with the content below it.
     pub to: Layer,
-    /// The layer that is written.
+    /// The layer that the clone writes.
     pub layer: Layer,
-    /// The number of the copy of its disks that counts.
+    /// The number of the current copy of the source's disks.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub copy: u64,
 }
 
-/// A volume that a VM has.
+/// A volume that is attached to a VM.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Plugged {
-    /// Which; guests see the beginning of it as the disk's serial number.
+    /// The volume's id. Guests see a prefix of it as the disk's serial number.
     pub volume: VolumeId,
     /// Its size, MiB. It only grows.
     pub size_mib: u32,
-    /// The pool in which it lies, by its name and identity; none on the VM's host.
+    /// The name and id of its pool. `None`: it is on the VM's host.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pool: Option<(Name, PoolId)>,
-    /// The number of the copy of its files that counts.
+    /// The number of the current copy of its files.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub copy: u64,
-    /// The copy that counts instead of it as soon as the files say so.
+    /// The destination of a move. It replaces the current copy once the files record the pivot.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub may_count: Option<Files>,
-    /// Whether it was made, and may have been written to: it is not made again.
+    /// Whether it was created and may hold data. If so, it is never recreated.
     pub made: bool,
-    /// The layer that was the newest when it was attached. The VM's newer snapshots have the volume.
+    /// The newest layer at the time it was attached. The VM's later snapshots include the volume.
     pub since: Layer,
-    /// The layers of snapshots that have the volume although they are older than `since`, in order. They are kept like
-    /// [`Disks::kept`]. The driver protocol has a separate field for them, because older drivers refuse unknown ones here.
+    /// The layers of snapshots that include the volume although they are older than `since`, in order. They are
+    /// preserved like [`Disks::kept`]. The driver protocol has a separate field for them, because older drivers refuse
+    /// unknown ones here.
     #[serde(skip)]
     pub earlier: Vec<Layer>,
 }
 
 impl Plugged {
-    /// Its files.
+    /// The current copy of its files.
     #[must_use]
     pub fn files(&self) -> Files {
         Files { of: Whose::Volume(self.volume), copy: self.copy, pool: self.pool.clone() }
@@ -124,7 +126,7 @@ impl Plugged {
 }
 
 impl State {
-    /// What is wanted of a VM's disks beside its spec.
+    /// Returns the desired state of a VM's disks, in addition to its spec.
     #[must_use]
     pub fn disks_of(&self, vm: &Vm) -> Disks {
         let (copy, may_count) = (vm.copies.counts, vm.copies.may_count(Whose::Vm(vm.id)));
@@ -147,7 +149,7 @@ impl State {
         }
     }
 
-    /// The volumes that `vm` is to have, in the order of attaching.
+    /// Returns the volumes that `vm` should have, in the order of attachment.
     fn plugged(&self, vm: VmId) -> Vec<Plugged> {
         let attached = |row: &Arc<Volume>| Some((row.attached?, row.clone()));
         let mut all: Vec<_> = self.volumes_of(vm).filter_map(attached).collect();
@@ -166,7 +168,8 @@ impl State {
         all.into_iter().map(plugged).collect()
     }
 
-    /// A VM that is still to be made from what this layer of another one keeps; without a layer, from any of them.
+    /// Returns a VM that has yet to be cloned from the snapshot of `vm` at `layer`. Without a layer: from any snapshot
+    /// of `vm`.
     pub(crate) fn clone_of(&self, vm: VmId, layer: Option<Layer>) -> Option<&Arc<Vm>> {
         use newtype_uuid::GenericUuid;
         let first = VmId::from_untyped_uuid(uuid::Uuid::nil());

@@ -13,7 +13,7 @@ use crate::{
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Place {
-    /// On this host. Only a VM that is there can use them.
+    /// On this host. Only a VM on the same host can use them.
     Host(HostId),
     /// In this pool.
     Pool(PoolId),
@@ -35,37 +35,37 @@ impl Place {
     }
 }
 
-/// Whose files they are.
+/// The owner of disk files.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Whose {
-    /// A volume's.
+    /// A volume.
     Volume(VolumeId),
-    /// A VM's: the disks that it was made with.
+    /// A VM, which owns the disks that it was created with.
     Vm(VmId),
 }
 
-/// A copy of files, as a host finds it.
+/// A copy of disk files, in the form that drivers use.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Files {
-    /// Whose they are.
+    /// The owner.
     pub of: Whose,
-    /// Its number; 0 for the one that was made first.
+    /// The copy number; 0 for the original.
     pub copy: u64,
-    /// The pool in which it lies, by its name and identity; none on the host.
+    /// The name and id of its pool. `None`: it is on the host.
     pub pool: Option<(Name, PoolId)>,
 }
 
-/// Where a copy lies.
+/// The location of a copy.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Home {
     /// On a host, or in a pool.
     pub place: Place,
-    /// What the pool is called.
+    /// The pool's name, if it is in a pool.
     pub pool: Option<Name>,
-    /// Its number.
+    /// The copy number.
     pub copy: u64,
 }
 
@@ -80,7 +80,7 @@ impl Home {
         self.copy == copy && place.is_none_or(|place| place == self.place)
     }
 
-    /// Whether a host finds it: drivers look for a pool by its name, and then for its identity.
+    /// Whether the host can access this copy. Drivers find a pool by its name, and then check its id.
     pub(crate) fn is_seen_by(&self, host: &Host) -> bool {
         match self.place {
             Place::Host(there) => there == host.id,
@@ -92,14 +92,14 @@ impl Home {
     }
 }
 
-/// How far the copying is.
+/// A host's report about copying disk files.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Copied {
-    /// So much is to be copied, and so much remains.
+    /// In progress, with the total and remaining bytes.
     Partly(Progress),
-    /// All of it is there, whole and on disk, and whoever has the files uses it.
+    /// The copy is complete and synced. If a guest uses the disks, it has pivoted to the copy.
     Whole,
-    /// It failed, and is tried again.
+    /// The attempt failed for this reason, and will be retried.
     Failed(String),
 }

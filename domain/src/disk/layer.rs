@@ -10,8 +10,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::Revision;
 
-/// The number of a layer. The log gives it out: it grows in the whole cluster and never repeats, so of all layers of a
-/// disk the highest is the one that is written.
+/// The number of a layer, derived from the log. Numbers increase across the cluster and never repeat, so a disk's
+/// highest layer is the one that is written.
 #[derive(
     Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
 )]
@@ -19,29 +19,29 @@ use crate::Revision;
 pub struct Layer(u64);
 
 impl Layer {
-    /// What a disk was made with.
+    /// The layer that a disk is created with.
     pub const FIRST: Layer = Layer(0);
 
-    /// The layer that begins with an entry.
+    /// The first layer that the entry with this revision begins.
     #[must_use]
     pub const fn begun(by: Revision) -> Layer {
-        // An entry may begin two.
+        // An entry may begin two layers.
         Layer(by.as_u64() << 1)
     }
 
-    /// The one after it, which begins with the same entry.
+    /// The second layer of the same entry.
     #[must_use]
     pub const fn next(self) -> Layer {
         Layer(self.0 | 1)
     }
 
-    /// The number, as it is in names of files.
+    /// The number, as used in file names.
     #[must_use]
     pub const fn as_u64(self) -> u64 {
         self.0
     }
 
-    /// Reads what [`Layer::as_u64`] gave.
+    /// The inverse of [`Layer::as_u64`].
     #[must_use]
     pub const fn from_u64(number: u64) -> Layer {
         Layer(number)

@@ -5,7 +5,7 @@
 
 use crate::{Draft, State, host::Host, id::VmId, vm::Vm};
 
-/// Why a host cannot have the VM's disks, worded to follow a count of hosts.
+/// Returns why a host cannot access the VM's own disks, worded to follow a count of hosts.
 #[must_use]
 pub fn missing_pool(vm: &Vm, host: &Host) -> Option<String> {
     if vm.copies.pivots_to().is_some_and(|home| !home.is_seen_by(host)) {
@@ -25,7 +25,8 @@ pub(super) fn lacks_pool(vm: &Vm, host: &Host) -> Option<String> {
     }
 }
 
-/// Why a host cannot have the disks that a VM has beside those of its spec, worded to follow a count of hosts.
+/// Returns why a host cannot access the VM's volumes or the snapshot that it is cloned from, worded to follow a count
+/// of hosts.
 #[must_use]
 pub fn missing_disks(state: &State, vm: &Vm, host: &Host) -> Option<String> {
     let origin = vm.origin.filter(|_| !vm.cloned && vm.pool.is_none());
@@ -37,7 +38,7 @@ pub fn missing_disks(state: &State, vm: &Vm, host: &Host) -> Option<String> {
     state.volumes_of(vm.id).find_map(|volume| volume.missing(host))
 }
 
-/// Why the VM cannot leave its host: disks are there that do not go with it.
+/// Returns why the VM's disks prevent it from leaving its host.
 pub(crate) fn stays_with_disks(state: &State, vm: &Vm) -> Option<String> {
     if state.instance_of(vm.id).is_some_and(|instance| instance.is_as_adopted()) {
         return Some(
@@ -60,7 +61,7 @@ pub(crate) fn stays_with_disks(state: &State, vm: &Vm) -> Option<String> {
     })
 }
 
-/// The VM has a host: nothing holds it up, and its disks will lie in the pool there.
+/// Updates a VM that was placed: clears its placement failure, and records the id of the pool that its host has.
 pub(crate) fn placed(draft: &mut Draft, id: VmId) {
     let state = draft.state();
     let Some(vm) = state.vms.get(&id) else { return };
@@ -72,7 +73,7 @@ pub(crate) fn placed(draft: &mut Draft, id: VmId) {
     }
 }
 
-/// An instance of the VM has been made, and with it the disks.
+/// Records that the VM's disks exist in its pool, after an instance was prepared.
 pub(crate) fn note_made(draft: &mut Draft, id: VmId) {
     let Some(vm) = draft.state().vms.get(&id) else { return };
     if vm.pool.is_some() && !vm.disks_made {

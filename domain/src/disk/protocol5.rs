@@ -57,7 +57,7 @@ pub(crate) fn clear(draft: &mut Draft, id: VmId, last: Option<HostId>) {
         role: Role::Active,
         fence,
         phase: Phase::Reserved,
-        // It never runs, and takes nothing of its host.
+        // It never runs, and allocates no capacity.
         spec: Arc::new(VmSpec { vcpus: 0, memory_mib: 0, ..VmSpec::clone(&vm.spec) }),
         generation: vm.generation,
         booked: Capacity::default(),

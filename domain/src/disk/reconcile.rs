@@ -23,7 +23,7 @@ use crate::{
 /// Counts a requested change of a VM's disks. Its instance gets a new fence, so that delayed calls cannot undo the change.
 pub(crate) fn reconfigure(draft: &mut Draft, id: VmId, rollback: Option<Rollback>) {
     let Some(vm) = draft.state().vms.get(&id).cloned() else { return };
-    // A guest that crashed again and again is not to wait for its next start: it gets other disks.
+    // A rollback gives the guest different disks, so reset its crash back-off.
     let restarts = if rollback.is_some() { vm.restarts.forgiven() } else { vm.restarts };
     let rollback = rollback.or(vm.rollback);
     draft.put(Vm { changes: vm.changes + 1, rollback, restarts, ..Vm::clone(&vm) });
@@ -38,7 +38,7 @@ pub(crate) fn reconcile(draft: &mut Draft, id: VmId) {
     let state = draft.state();
     let Some(vm) = state.vms.get(&id).filter(|vm| vm.has_disk_changes()).cloned() else { return };
     let instance = state.instance_of(id).cloned();
-    // On a machine without power nobody has any disk, nor is anybody there to say so.
+    // A powered-off host holds no disk open, and cannot report that itself.
     let host = instance.as_ref().and_then(|instance| state.hosts.get(&instance.host));
     let is_off = host.is_some_and(|host| host.ended() > Some(Evidence::Guard));
     let left = match &instance {
@@ -134,8 +134,8 @@ pub(crate) fn release_volumes(draft: &mut Draft, id: VmId) {
     }
 }
 
-/// A guest has its disks and cards as they are wanted, whatever else it was started with. Disks that have gone to a pool
-/// take nothing of the host any more.
+/// Copies the VM's disks, NICs and pool into its instance's spec, because they change without a restart. Disks that
+/// moved to a pool no longer count against the host's capacity.
 fn note_size(draft: &mut Draft, vm: &Vm, instance: &Instance) {
     let VmSpec { root_disk_mib, disks, nics, pool, .. } = &*vm.spec;
     let now = &instance.spec;

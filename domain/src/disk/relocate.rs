@@ -47,7 +47,7 @@ pub(crate) fn destination(
         )));
     }
     if let Some(why) = instance.failure.as_ref().filter(|_| instance.changes < vm.changes) {
-        // The copying would wait for it.
+        // The copy would be blocked behind that change.
         return Err(refuse(&format!("an earlier change of them keeps failing: {why}")));
     }
     let place = match &pool {
@@ -91,7 +91,7 @@ pub(crate) fn begin_move(
     Ok(())
 }
 
-/// Updates the capacity that a VM's instance takes of its host. That of a volume follows from its row.
+/// Updates the host capacity allocated to a VM's instance. A volume's allocation is derived from its row.
 fn reallocate(draft: &mut Draft, of: Whose) {
     if let Whose::Vm(vm) = of {
         draft.then(Consequence::SpecChanged(vm));

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use super::{Files, Home, Place, Whose};
 use crate::{Draft, Fence, follow::Consequence, host, id::HostId, rejected::Rejected, volume};
 
-/// Takes a host's report of removed files, unless the host was granted again since.
+/// Records a host's report of removed files. Fails if the host's lease was granted again in the meantime.
 pub(crate) fn files_removed(
     draft: &mut Draft,
     host: HostId,
@@ -20,7 +20,7 @@ pub(crate) fn files_removed(
     Ok(())
 }
 
-/// Forgets the copies of one row for which `is_removed` holds.
+/// Drops the copies of one row for which `is_removed` returns true.
 pub(crate) fn copy_removed(draft: &mut Draft, of: Whose, is_removed: impl Fn(&Home) -> bool) {
     let Some(row) = draft.state().disk_owner(of) else { return };
     let copies = row.copies().after_removal(&is_removed);
@@ -34,7 +34,7 @@ pub(crate) fn copy_removed(draft: &mut Draft, of: Whose, is_removed: impl Fn(&Ho
     }
 }
 
-/// Forgets the copies on a host that was removed. Files that were moving to it stay where they were.
+/// Drops the copies on a host that was removed. Files that were moving to it stay where they were.
 pub(crate) fn host_gone(draft: &mut Draft, host: HostId) {
     let (work, place) = (&draft.state().indexes.file_work, Place::Host(host));
     let removals = work.removals_in(place, None).map(|(of, _)| of);

@@ -15,25 +15,26 @@ use crate::{
     table::shift,
 };
 
-/// What a host is to copy.
+/// A task for a host: copy these disk files.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Errand {
-    /// What there is.
+    /// The source.
     pub from: Files,
-    /// What is to be there.
+    /// The destination.
     pub to: Files,
-    /// Whether it was made: then it must be there.
+    /// Whether the source was created. If so, its files must exist.
     pub made: bool,
-    /// Since when it is asked for: what was asked for before counts for nothing.
+    /// The fence of this task. It supersedes tasks with lower fences.
     pub fence: Fence,
-    /// The VM that has the files. Its guest may write to them meanwhile.
+    /// The VM that uses the files. Its guest may write to them during the copy.
     pub vm: Option<VmId>,
-    /// Whether the copy may take their place. What a VM has waits for that once nothing remains to be copied.
+    /// Whether the host may pivot to the copy. If a VM uses the files, the host waits for this once nothing remains to
+    /// be copied.
     pub pivots: bool,
 }
 
 impl State {
-    /// The copies that `host` is to remove: those that lie on it, and of those in pools its share.
+    /// Returns the copies that `host` has to remove: its local ones, and those in pools where it is its turn.
     pub fn files_to_remove(&self, host: HostId) -> impl Iterator<Item = Files> {
         let local = self.indexes.file_work.removals_in(Place::Host(host), None);
         let local = local.map(|(of, copy)| Files { of, copy, pool: None });
@@ -60,8 +61,8 @@ impl State {
         Some(hosts[turn].id)
     }
 
-    /// What `host` is to copy now. What a VM has is copied by the VM's host, once nothing else is to be done there to its
-    /// disks.
+    /// Returns the files that `host` has to copy now. Files that a VM uses are copied by the VM's host, after all other
+    /// changes to its disks are finished.
     pub fn files_to_copy(&self, host: HostId) -> impl Iterator<Item = Errand> {
         let errands = self.indexes.file_work.moves().filter_map(move |of| {
             let owner = self.disk_owner(of)?;
@@ -86,8 +87,8 @@ impl State {
         errands.take(limit::COPIES_OF_HOST_MAX)
     }
 
-    /// Who copies files that no VM has: the host that has begun, and another one if that is lost. When the files were on the
-    /// lost host, the other one only finds out whether the copy has all that they had.
+    /// Chooses the host that copies files which no VM uses: the host that began, or another if that one is lost. If the
+    /// source was on the lost host, the other host only checks whether the copy is complete.
     fn copier(&self, from: &Home, moving: &Moving) -> Option<HostId> {
         let begun = self.hosts.get(&moving.host);
         if begun.is_some_and(|host| host.is_reachable()) {
@@ -95,7 +96,7 @@ impl State {
         }
         let can_end = |host: &&Arc<Host>| match from.place {
             Place::Host(_) => true,
-            // Until it is removed the lost host may copy still, and two would write the same files.
+            // The lost host may still be copying until it is removed, and two hosts would write the same files.
             Place::Pool(_) => begun.is_none() && from.is_seen_by(host),
         };
         let mut hosts = self.hosts.values().filter(|host| host.is_reachable());
@@ -106,7 +107,7 @@ impl State {
 /// A copy to remove: its place, the name of its pool, its owner and its number.
 type Removal = (Place, Option<Name>, Whose, u64);
 
-/// The index.
+/// The index of pending moves and removals.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct FileWork {
     moves: OrdSet<Whose>,

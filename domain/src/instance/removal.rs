@@ -1,9 +1,9 @@
-//! The removal of an instance's row. The cluster then no longer looks after its guest, its disks or its rented machine.
+//! The removal of an instance's row. The cluster then no longer manages its guest, its disks or its rented machine.
 
 use super::Instance;
 use crate::{Draft, id::InstanceId};
 
-/// The reason why nothing is left to look after.
+/// The reason why an instance's row can be removed safely.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Proof {
     /// Its driver has reported that it does not exist.

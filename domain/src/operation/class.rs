@@ -1,29 +1,29 @@
-//! The classes of operations: each has a queue of its own, and workers of its own.
+//! Operation classes. Each has its own queue and workers.
 
 use serde::{Deserialize, Serialize};
 
 use crate::{setting::Key, variants::variants};
 
-/// Whose workers an operation waits for. The most urgent class comes first.
+/// The queue and worker pool of an operation, most urgent first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 #[derive(strum::IntoStaticStr, strum::VariantArray)]
 #[strum(serialize_all = "kebab-case")]
 pub enum Class {
-    /// What people and the cluster want of VMs.
+    /// Lifecycle and disk operations on VMs.
     VmOperations,
-    /// Guests that move between hosts.
+    /// Migrations of VMs between hosts.
     Migrations,
-    /// Looking after what runs.
+    /// Probes and alert notifications.
     MonitoringAlerts,
-    /// What has time.
+    /// Background work that is not urgent.
     CostAnalysis,
 }
 
 variants!(Class: as_str, ALL);
 
 impl Class {
-    /// How urgent its operations are beside those of others.
+    /// The name of its urgency relative to the other classes.
     #[must_use]
     pub const fn urgency(self) -> &'static str {
         match self {
@@ -34,7 +34,7 @@ impl Class {
         }
     }
 
-    /// The setting of how many workers it has when few wait.
+    /// The setting for its minimum number of workers.
     #[must_use]
     pub const fn workers(self) -> Key {
         match self {
@@ -45,7 +45,7 @@ impl Class {
         }
     }
 
-    /// The setting of how many it may grow to.
+    /// The setting for its maximum number of workers.
     #[must_use]
     pub const fn workers_max(self) -> Key {
         match self {
@@ -56,7 +56,7 @@ impl Class {
         }
     }
 
-    /// The setting of how many operations may wait before more are refused.
+    /// The setting for its maximum queue length.
     #[must_use]
     pub const fn queued_max(self) -> Key {
         match self {
@@ -66,7 +66,7 @@ impl Class {
         }
     }
 
-    /// More than so many waiting make its workers grow.
+    /// The queue length above which its workers grow.
     #[must_use]
     pub const fn crowd(self) -> usize {
         match self {

@@ -19,7 +19,7 @@ pub enum Call {
     Kill,
     /// See [`crate::Driver::reboot`].
     Reboot,
-    /// See [`crate::Driver::pause`].
+    /// See [`crate::Pause::pause`].
     Pause,
     /// See [`crate::Driver::resume`].
     Resume,
@@ -41,8 +41,8 @@ pub enum Call {
     Abort,
 }
 
-/// Failures that will happen, in order. [`ErrorKind::Ambiguous`] loses the answer after the effect;
-/// every other kind fails before it.
+/// Planned failures, in order. [`ErrorKind::Ambiguous`] loses the response after the effect; every other kind fails
+/// before it.
 #[derive(Debug, Default)]
 pub struct Faults {
     planned: VecDeque<(Call, ErrorKind)>,
@@ -54,7 +54,7 @@ impl Faults {
         self.planned.push_back((call, kind));
     }
 
-    /// How many are still to come.
+    /// The number of planned failures that have not happened yet.
     #[must_use]
     pub fn left(&self) -> usize {
         self.planned.len()

@@ -1,4 +1,4 @@
-//! What receivers are told of alerts, in their forms.
+//! The payloads of notifications, for Alertmanager and webhooks.
 
 use domain::{
     State,
@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 
 use super::ALERT_TTL;
 
-/// What receivers are told.
+/// The alerts of one notification, each with its rule's summary.
 pub(super) struct Payload {
     pub(super) cluster: String,
     pub(super) alerts: Vec<(Alert, String)>,
@@ -25,13 +25,13 @@ impl Payload {
         Payload { cluster: cluster.unwrap_or_default(), alerts }
     }
 
-    /// The same without those for which this holds.
+    /// Returns a copy without the alerts that match the predicate.
     pub(super) fn without(&self, holds: impl Fn(&Alert) -> bool) -> Payload {
         let alerts = self.alerts.iter().filter(|(alert, _)| !holds(alert)).cloned().collect();
         Payload { cluster: self.cluster.clone(), alerts }
     }
 
-    /// By what a receiver knows it again: the operation, and what is told.
+    /// Returns the idempotency key: the operation and a hash of the alerts.
     pub(super) fn key(&self, operation: OperationId) -> String {
         let told = self.alerts.iter().map(|(alert, _)| {
             let state = alert.state.as_str();
@@ -73,7 +73,7 @@ impl Payload {
                 AlertState::Resolved => alert.resolved_wall_ms,
                 AlertState::Pending | AlertState::Firing => now_ms + believed_ms,
             };
-            // Clocks of two leaders may have said when; Alertmanager refuses an end before the start.
+            // The two times may come from different leaders' clocks, and Alertmanager refuses an end before the start.
             let ends_ms = ends_ms.max(alert.fired_wall_ms + 1);
             json!({
                 "labels": labels,
@@ -134,7 +134,7 @@ mod tests {
     fn no_alert_ends_before_it_began() {
         const FIRED_MS: u64 = 1_800_000_000_000;
         const DAY_MS: u64 = 86_400_000;
-        // Its state, the end that was noted, and the clock of who tells it.
+        // The alert's state, its recorded end, and the sender's clock.
         let table = [
             (AlertState::Resolved, FIRED_MS - DAY_MS, FIRED_MS),
             (AlertState::Resolved, FIRED_MS + 5_000, FIRED_MS),

@@ -16,13 +16,13 @@ use serde::de::{
 
 type Names = &'static [&'static str];
 
-/// What a type reads at one position. The position of its nth part is the same path followed by n.
+/// The shape that a type reads at one position. The position of its nth part is the same path followed by n.
 #[derive(Debug)]
 pub enum Shape {
     Scalar(String),
     /// An option, list, map or tuple, and the number of its parts.
     Container(&'static str, usize),
-    /// A struct or an enum. The Rust type only tells whether two positions have the same type.
+    /// A struct or an enum. `rust_type` serves only to recognize the same type at two positions.
     Named {
         keyword: &'static str,
         rust_type: &'static str,

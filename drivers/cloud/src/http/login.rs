@@ -95,7 +95,7 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn tokens_and_refusals_are_cached_and_other_failures_are_not() {
         use ErrorKind::{Auth, NotFound, Transient};
-        // What a login returns (lifetime, s), what the caller gets, and for how long that is cached, s.
+        // The login's result (lifetime, s), the caller's error, and how long the result is cached, s.
         for (issued, expected, cached_s) in [
             (Ok(3600), None, 3300),
             (Ok(100), None, 50),
