@@ -67,7 +67,9 @@ impl VolumeErrands {
 /// The VM that owns these files, if it is deleted and only its files are left.
 fn deleted_vm<'a>(state: &'a State, files: &Files) -> Option<&'a Arc<Vm>> {
     let Whose::Vm(vm) = files.of else { return None };
-    state.vms.get(&vm).filter(|row| row.deleting && row.pool.is_none())
+    // `discard` raises the VM's fence on the host, which would block the release of an instance there.
+    let is_released = state.instance_of(vm).is_none() && state.spare_of(vm).is_none();
+    state.vms.get(&vm).filter(|row| row.deleting && is_released)
 }
 
 /// Removes one copy. With `discards`, it uses the only call that a driver without volumes has, which removes all copies
