@@ -325,6 +325,9 @@ impl Reconfigure for Simulator {
     }
 
     async fn remove_volume(&self, files: &Files) -> Result<(), DriverError> {
+        if let Some(kind) = self.faults().take(Call::RemoveVolume) {
+            return Err(DriverError::new(kind, "injected into RemoveVolume"));
+        }
         let mut world = lock(&self.shared.world);
         world.expire();
         let mut guests = world.domains.values().filter(|domain| domain.executes());
