@@ -170,13 +170,18 @@ fn sign(
     Ok(authority.sign(&identity::request_for(key)?, &subject)?)
 }
 
+/// The directory that contains `path`. For a bare name [`Path::parent`] returns an empty path, which cannot be opened.
+fn parent_of(path: &Path) -> &Path {
+    path.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."))
+}
+
 /// Makes a directory that only its owner reads, and those above it, so that a crash does not undo
 /// it.
 pub(crate) fn make_directory(path: &Path) -> Result<()> {
     if path.is_dir() {
         return Ok(());
     }
-    let above = path.parent().unwrap_or(Path::new("/"));
+    let above = parent_of(path);
     make_directory(above)?;
     std::fs::DirBuilder::new()
         .recursive(true)
@@ -202,7 +207,7 @@ pub(crate) fn write(path: &Path, text: &str) -> Result<()> {
     written.with_context(|| format!("cannot write {}", temporary.display()))?;
     std::fs::rename(&temporary, path)
         .with_context(|| format!("cannot write {}", path.display()))?;
-    let directory = path.parent().unwrap_or(Path::new("/"));
+    let directory = parent_of(path);
     std::fs::File::open(directory)?.sync_all()?;
     Ok(())
 }
@@ -234,6 +239,13 @@ mod tests {
         let certificate = sign(&authority, &node, &key, Vec::new()).unwrap();
         Files::create(data, &node, &authority, &certificate, &key).unwrap();
         Files::load(data).unwrap()
+    }
+
+    #[test]
+    fn the_parent_of_a_bare_name_is_the_working_directory() {
+        for (path, parent) in [("dev", "."), ("target/dev", "target"), ("/dev", "/")] {
+            assert_eq!(parent_of(Path::new(path)), Path::new(parent), "{path}");
+        }
     }
 
     #[test]
