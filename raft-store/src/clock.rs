@@ -1,7 +1,7 @@
-//! Lease time: the leader's clock since it became leader, on top of where the state stood then.
+//! Lease time: the state's lease time when the leader took over, plus the time elapsed on the leader since then.
 //!
-//! The clock is the one since the machine booted. It goes on while the machine sleeps and nobody
-//! can set it; the wall clock has no part in leases.
+//! Elapsed time comes from the boot clock, which runs during suspend and cannot be set. Leases never use the wall
+//! clock.
 
 use std::{
     sync::{Mutex, PoisonError},
@@ -26,9 +26,9 @@ impl LeaseClock {
         LeaseClock { clocks, segment: Mutex::default() }
     }
 
-    /// Lease time for a proposal of this node as the leader of `term`, whose state stands at `now_ms` and holds
-    /// an entry of its own from that term. Two leaders' segments cannot overlap: the later one begins after it
-    /// has applied all of the earlier one's entries.
+    /// Returns the lease time, ms, for a proposal by this node as leader of `term`. `now_ms` is the lease time of its
+    /// state, which must include an entry of its own from that term. Two leaders' segments cannot overlap: the later
+    /// leader starts its own only after applying all committed entries of the earlier one.
     pub(crate) fn stamp(&self, term: u64, now_ms: u64) -> u64 {
         let mut segment = self.segment.lock().unwrap_or_else(PoisonError::into_inner);
         let running = if InjectedBug::WallClockLeases.is_active() {
@@ -57,9 +57,9 @@ mod tests {
         let clock = LeaseClock::new(Clocks::MACHINE);
         let first = clock.stamp(1, 1_000);
         assert!((1_000..1_100).contains(&first));
-        // The state may be ahead of this leader's segment, never behind what was stamped.
+        // A stamp is never earlier than the state's lease time.
         assert_eq!(clock.stamp(1, 9_000_000), 9_000_000);
-        // A new term begins where the state stands.
+        // A new term starts from the state's lease time.
         assert!((500..600).contains(&clock.stamp(2, 500)));
     }
 }

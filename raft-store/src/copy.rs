@@ -1,9 +1,8 @@
-//! The copy of the state and its history in sled.
+//! The copy of the state and its event history in sled.
 //!
-//! Written behind the applies by a thread of its own, which never holds them up: it takes the newest
-//! view and catches up from the view it wrote last. It is never the only copy. Whatever is wrong
-//! with it (sled refuses or panics, a checksum, a missing row) ends in making it again, so it may
-//! fail in any way a disk and sled can.
+//! A background thread writes it and never blocks the state machine: it takes the newest view and writes the changes
+//! since the last one that it wrote. It is never the only copy. Any failure (a sled error or panic, a bad checksum, a
+//! missing row) causes a rebuild, so no failure of sled or the disk under it loses data.
 
 mod pace;
 mod rows;
@@ -27,14 +26,14 @@ use serde::{Deserialize, Serialize};
 use crate::{environment, snapshot::Header, view::View};
 use rows::{Fingerprint, Key};
 
-/// What the copy says of itself; written in the same batch as what it speaks of.
+/// The copy's metadata, written in the same batch as the rows that it describes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Summary {
     header: Header,
     meta: Meta,
     fingerprint: Fingerprint,
-    /// Events of the ring.
+    /// Number of events in the state's ring buffer.
     events: u64,
 }
 
@@ -51,17 +50,16 @@ pub(crate) enum CopyError {
     Wrong(String),
 }
 
-/// Opens the copy.
 pub(crate) fn open(directory: &Path) -> Result<sled::Db, CopyError> {
-    // sled keeps it in 256 parts, each for pages of its own: in a part of 32 KiB two pages that are written again and
-    // again drive each other out, and are read again from the disk each time.
+    // sled splits its cache into 256 shards. With 32 KiB per shard, two frequently written pages evict each other and
+    // are read from disk every time.
     const CACHE_BYTES: u64 = 32 << 20;
-    // This thread starts seven more that look for work each second, and they inherit it.
+    // sled starts seven threads that poll once a second. They inherit this thread's timer slack.
     environment::shares_wakeups();
-    // A thread of sled's that flushes also moves about what lies in the file, without end: ADR 0016.
+    // No flush thread: it would also move data around in the file forever (ADR 0016).
     let config =
         sled::Config::new().path(directory).cache_capacity(CACHE_BYTES).flush_every_ms(None);
-    // sled lets go of its lock a moment after its last handle is gone.
+    // sled releases its file lock shortly after its last handle is dropped.
     let mut attempts = 20;
     loop {
         match guarded(|| Ok(config.open()?)) {
@@ -72,12 +70,12 @@ pub(crate) fn open(directory: &Path) -> Result<sled::Db, CopyError> {
     }
 }
 
-/// sled panics on what it does not expect on the disk.
+/// Turns a panic into an error. sled panics on unexpected data on disk.
 fn guarded<T>(f: impl FnOnce() -> Result<T, CopyError>) -> Result<T, CopyError> {
     catch_unwind(AssertUnwindSafe(f)).unwrap_or(Err(CopyError::Panicked))
 }
 
-/// The threads in which sled runs: its panics are theirs.
+/// Name of the threads that call sled, by which its panics are recognised.
 const THREAD: &str = "state-copy";
 
 /// Reads and verifies the copy in `directory`.
@@ -85,7 +83,8 @@ pub(crate) fn load(directory: &Path) -> Result<View, CopyError> {
     let reading = || {
         let db = open(directory)?;
         let read = guarded(|| read(&db));
-        // Here, and by itself: sled syncs then and panics when it cannot, and two panics at once are the end.
+        // Drop it separately, in this thread: sled syncs on drop and panics if that fails, and a panic during unwinding
+        // aborts the process.
         drop(db);
         read
     };
@@ -117,7 +116,7 @@ fn read(db: &sled::Db) -> Result<View, CopyError> {
         let (key, value) = row?;
         fingerprint.toggle(&key, &value);
         let requests: Vec<Remembered> = rows::unseal_raw(&key, &value).map_err(CopyError::Wrong)?;
-        // The oldest ones lie beside some that are forgotten.
+        // The oldest row may also contain expired requests.
         let kept = requests.into_iter().filter(|it| it.index > summary.meta.requests_floor);
         for request in kept {
             push(Record::Request(Box::new(request)))?;
@@ -147,7 +146,7 @@ fn read(db: &sled::Db) -> Result<View, CopyError> {
     Ok(View { state, at: header.at, members: header.members, members_at: header.members_at })
 }
 
-/// Where the events after `floor` begin: with a piece that may begin before it.
+/// Returns the key from which to read the events after `floor`. That row may also contain older events.
 fn ring_begin(db: &sled::Db, floor: Revision) -> Result<Vec<u8>, CopyError> {
     let after = Key::Events(next(floor), 0).bytes();
     let before = db.range(Key::EVENTS.to_vec()..after.clone()).next_back().transpose()?;

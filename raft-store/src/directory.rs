@@ -16,36 +16,37 @@ use serde::{Deserialize, Serialize};
 
 use crate::{error::DamageError, wal::Past};
 
-/// Says that a directory was in use. It stands beside the log so that a log that has vanished is
-/// never taken for one that has not begun.
+/// Records that a directory has been used. It is stored outside the log, so that a missing log is never mistaken for a
+/// new one.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Marker {
     /// The identity of the directory.
     pub(crate) store: StoreId,
-    /// Whether the log holds something.
+    /// Whether the log has been written to.
     pub(crate) begun: bool,
     /// How often the directory was opened: peers refuse an older process of the same node.
     pub(crate) boots: u64,
-    /// What the log's frames are sealed with. A program before protocol 5 could not read them, and refuses the marker.
+    /// Seed of the log's frame checksums. Releases before protocol 5 cannot read such frames, and refuse a marker with
+    /// this field.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) seal: Option<NonZeroU32>,
-    /// Where this marker was written, since the log is sealed.
+    /// Identity of the marker file when it was written. Set once the log is sealed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     place: Option<Place>,
     #[serde(default, skip_serializing_if = "Trust::is_whole")]
     pub(crate) trust: Trust,
 }
 
-/// Whether a directory holds all that its node acknowledged.
+/// Whether a directory contains all data that its node has acknowledged.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum Trust {
-    /// It does.
+    /// Nothing is known or suspected to be missing.
     #[default]
     Whole,
-    /// It was copied from somewhere, so it may be an older copy. Others know.
+    /// The directory is a copy and may be outdated. Peers have to confirm that it is complete.
     Copied,
-    /// It does not: others remember more.
+    /// Acknowledged data is lost: peers have seen acknowledgements beyond it.
     Forgot,
 }
 
@@ -55,12 +56,12 @@ impl Trust {
     }
 }
 
-/// Which file it is. A copy of it is another one, whatever it holds.
+/// Identifies a file. A copy has a different identity, even with the same content.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Place {
     inode: u64,
-    /// When it was made, Unix nanoseconds; 0 where the file system does not say.
+    /// Creation time, Unix nanoseconds. 0 if the file system does not report it.
     made_ns: u64,
 }
 
@@ -101,7 +102,7 @@ impl Marker {
     }
 }
 
-/// An open data directory; locked while it lives.
+/// An open data directory, locked until dropped.
 pub(crate) struct Directory {
     root: PathBuf,
     marker: Mutex<Marker>,
@@ -109,7 +110,7 @@ pub(crate) struct Directory {
 }
 
 impl Directory {
-    /// Opens `root`, which is made if it does not exist; `fresh` is its identity if it is new.
+    /// Opens `root`, creating it if needed. A new directory gets the identity `fresh`.
     pub(crate) fn open(root: &Path, fresh: StoreId) -> Result<Directory, DamageError> {
         let make = |path: &Path| {
             let made = DirBuilder::new().recursive(true).mode(0o700).create(path);
@@ -143,7 +144,7 @@ impl Directory {
         self.marker.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    /// Changes the marker, on the disk first.
+    /// Changes the marker, on disk first and then in memory.
     pub(crate) fn amend(&self, change: impl FnOnce(&mut Marker)) -> Result<(), DamageError> {
         let mut marker = self.marker.lock().unwrap_or_else(PoisonError::into_inner);
         let mut amended = marker.clone();
@@ -158,21 +159,21 @@ impl Directory {
         Ok(())
     }
 
-    /// Notes that the log holds something from now on.
+    /// Records that the log has been written to.
     pub(crate) fn begin(&self) -> Result<(), DamageError> {
         self.amend(|marker| marker.begun = true)
     }
 
-    /// What is known of the log before it is read.
+    /// Returns the marker's information about the log.
     pub(crate) fn past(&self) -> Past {
         let Marker { begun, seal, .. } = self.marker();
         Past { begun, seal }
     }
 
-    /// Whether others have to confirm that nothing is missing.
+    /// Whether the directory is a copy, so that peers have to confirm that it is complete.
     ///
     /// # Errors
-    /// When it is known that something is.
+    /// If it is known to have lost acknowledged data.
     pub(crate) fn is_copy(&self) -> Result<bool, DamageError> {
         match self.marker().trust {
             Trust::Whole => Ok(false),
@@ -198,13 +199,13 @@ impl Directory {
     }
 }
 
-/// Writes a small file so that after a crash it is the old one or the new one.
+/// Replaces a small file atomically: a crash leaves the old or the new content.
 fn write_whole(
     path: &Path,
     content: impl FnOnce(&File) -> std::io::Result<Vec<u8>>,
 ) -> Result<(), DamageError> {
     let temporary = path.with_extension("tmp");
-    // One that a crash left would not be made anew.
+    // Remove a file left by a crash, so that the new one has its own inode and creation time.
     let _ = std::fs::remove_file(&temporary);
     let written = File::create(&temporary).and_then(|mut file| {
         let bytes = content(&file)?;

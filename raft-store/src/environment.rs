@@ -1,5 +1,4 @@
-//! What a store stands on: clocks, threads, and wires to other nodes. A simulation puts its own in
-//! their place.
+//! A store's environment: clocks, threads and connections to peers. A simulation replaces them.
 
 use std::{
     io,
@@ -19,17 +18,17 @@ use tokio_rustls::TlsConnector;
 
 use crate::identity;
 
-/// Both clocks.
+/// The boot clock and the wall clock.
 #[derive(Clone, Copy)]
 pub(crate) struct Clocks {
-    /// Since the machine booted: it goes on while the machine sleeps and nobody can set it.
+    /// Time since boot. It runs during suspend and cannot be set.
     pub(crate) since_boot: fn() -> Duration,
     /// Unix milliseconds.
     pub(crate) wall_ms: fn() -> u64,
 }
 
 impl Clocks {
-    /// The machine's.
+    /// The real clocks.
     pub(crate) const MACHINE: Clocks = Clocks { since_boot: guard::since_boot, wall_ms };
 }
 
@@ -39,12 +38,12 @@ pub(crate) fn wall_ms() -> u64 {
     u64::try_from(since.as_millis()).unwrap_or(u64::MAX)
 }
 
-/// How long to wait for the next turn of something that is done once in `every`. Turns come at multiples of that by the
-/// wall clock, on all nodes: what they tell the cluster then shares a sync and a message, and what a node does shares a
-/// wakeup. Nothing depends on clocks that agree.
+/// Returns the time until the next run of a task with the interval `every`. Runs are aligned to multiples of the
+/// interval on the wall clock, so the proposals of all nodes share a sync and a message, and the tasks of one node
+/// share a wakeup. Correctness does not depend on synchronised clocks.
 #[must_use]
 pub fn until_turn(every: Duration, wall_ms: u64) -> Duration {
-    /// So much later: a clock that is corrected meanwhile must not bring a turn twice.
+    /// Offset of each run, so that a small clock correction does not cause a second run.
     const LATER_MS: u64 = 20;
     let every_ms = u64::try_from(every.as_millis()).unwrap_or(u64::MAX).max(1);
     let left_ms = every_ms - wall_ms.saturating_sub(LATER_MS) % every_ms;
@@ -52,12 +51,12 @@ pub fn until_turn(every: Duration, wall_ms: u64) -> Duration {
     Duration::from_millis(if is_over { left_ms + every_ms } else { left_ms })
 }
 
-/// Where work goes that blocks.
+/// Where blocking work runs.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Aside {
-    /// To a thread of its own.
+    /// On a separate thread.
     Thread,
-    /// Nowhere, it is done at once: threads come in no order that can be repeated.
+    /// Inline, because thread scheduling is not deterministic.
     #[cfg(feature = "simulation")]
     Here,
 }
@@ -74,7 +73,7 @@ impl Aside {
         }
     }
 
-    /// The same for work that takes long and that nobody waits for: it leaves the machine to what others do.
+    /// Like `run`, at low priority. For long background work.
     pub(crate) async fn run_yielding<T: Send + 'static>(
         self,
         work: impl FnOnce() -> T + Send + 'static,
@@ -94,7 +93,7 @@ impl Aside {
                         let _ = tell.send(work());
                     }
                 });
-                // The machine may have no thread left: then it is one of those that there are.
+                // If no thread can be spawned, fall back to the blocking pool.
                 if spawned.is_err()
                     && let Some(work) = take(&work)
                 {
@@ -108,26 +107,25 @@ impl Aside {
     }
 }
 
-/// From now on this thread does what it does when the others leave it time: what they do somebody waits for.
+/// Lowers this thread's priority, in favour of threads that serve requests.
 pub(crate) fn yields() {
-    /// A tenth of the others' weight. Not the least there is: it must come to its end on a busy machine too.
+    /// A tenth of the normal weight. Not the lowest, because the work must finish on a busy machine too.
     const NICE: i32 = 10;
     let _ = rustix::process::setpriority_process(Some(rustix::thread::gettid()), NICE);
 }
 
-/// From now on the timers of this thread, and of those that it starts, may go off so much later, when another one wakes the
-/// processor anyway: nobody waits for what they do.
+/// Sets the timer slack of this thread and of those that it starts, so that their timers can share wakeups with others.
+/// For background threads.
 pub(crate) fn shares_wakeups() {
-    /// On a node there is a heartbeat in the meantime.
+    /// 250 ms: a heartbeat wakes the node within that time anyway.
     const SLACK: NonZeroU64 = NonZeroU64::new(250_000_000).expect("it is not zero");
     let _ = rustix::thread::set_current_timer_slack(Some(SLACK));
 }
 
-/// What bytes go to and fro on.
+/// A bidirectional byte stream.
 pub trait Wire: AsyncRead + AsyncWrite + Send + Unpin {}
 impl<T: AsyncRead + AsyncWrite + Send + Unpin> Wire for T {}
 
-/// All of it.
 #[derive(Clone)]
 pub(crate) struct Environment {
     pub(crate) clocks: Clocks,
@@ -135,9 +133,9 @@ pub(crate) struct Environment {
     pub(crate) dial: Arc<dyn Dial>,
 }
 
-/// How other nodes are reached.
+/// Connects to peers.
 pub(crate) trait Dial: Send + Sync {
-    /// Connects to an address, and makes sure that this node is there.
+    /// Connects to `address` and verifies that `node` is at the other end.
     fn dial(&self, node: NodeId, address: String) -> BoxFuture<'static, io::Result<Box<dyn Wire>>>;
 }
 
@@ -164,14 +162,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn turns_of_all_nodes_come_together() {
-        // Once in so many milliseconds, at that time, and how long until the next.
+    fn intervals_are_aligned_to_the_wall_clock() {
+        // Interval, current time, and expected wait; all ms.
         for (every_ms, wall_ms, left_ms) in [
             (1_000, 7_000_020, 1_000),
             (1_000, 7_000_023, 997),
             (1_000, 7_000_900, 120),
             (1_000, 7_000_970, 50),
-            // The clock went back a little, or this turn took nearly as long as there is until the next.
+            // The clock went back slightly, or this run took nearly the whole interval.
             (1_000, 7_000_019, 1_001),
             (1_000, 7_000_971, 1_049),
             (10_000, 7_003_020, 7_000),

@@ -1,12 +1,12 @@
-//! How the store fails.
+//! Errors of the data directory.
 
 use std::path::PathBuf;
 
-/// A data directory that cannot be used as it is. The node stops: it never repairs silently, and
-/// never serves from what it does not trust. Exit code 3, or 1 where another start may help.
+/// The data directory is unusable. The node stops: it never repairs silently or serves suspect data. Exit code 3, or 1
+/// if a restart may help.
 #[derive(Debug, thiserror::Error)]
 pub enum DamageError {
-    /// A file is not as it was written.
+    /// A file is corrupt.
     #[error(
         "{} is damaged at byte {offset}: {what}; this node must not serve. If the other nodes are \
          well, run `novacron node reset` here and join again; else restore a backup",
@@ -15,20 +15,20 @@ pub enum DamageError {
     Damaged {
         /// The file.
         file: PathBuf,
-        /// Where in it.
+        /// Offset of the damage, bytes.
         offset: u64,
         /// What is wrong.
         what: String,
     },
-    /// A newer program wrote a file. It is whole.
+    /// A file is intact, but a newer release wrote it.
     #[error("{}: {what}", file.display())]
     Newer {
         /// The file.
         file: PathBuf,
-        /// How that is known, and what to do.
+        /// The evidence and the remedy.
         what: String,
     },
-    /// What belongs together does not fit together.
+    /// The directory's files contradict each other, or data is missing.
     #[error(
         "{}: {what}; this node must not serve. If the other nodes are well, run `novacron node \
          reset` here and join again; else restore a backup",
@@ -46,12 +46,12 @@ pub enum DamageError {
         /// The directory.
         directory: PathBuf,
     },
-    /// The operating system refused.
+    /// An I/O operation failed.
     #[error("{}: {source}", path.display())]
     Io {
         /// The file or directory.
         path: PathBuf,
-        /// What it said.
+        /// The operating system's error.
         source: std::io::Error,
     },
 }

@@ -1,4 +1,5 @@
-//! What `fuzz/` feeds: the parsers of this crate's files, on both sides of the checksums, which no fuzzer guesses.
+//! Entry points for `fuzz/`. Each parser is called both with raw input and past its checksums, which a fuzzer cannot
+//! guess.
 
 use std::path::Path;
 
@@ -16,7 +17,7 @@ pub fn log(bytes: &[u8]) {
     frame::records(bytes);
 }
 
-/// The records of a frame.
+/// Returns a seed input for `log`: the records of a frame.
 #[must_use]
 pub fn log_sample() -> Vec<u8> {
     let at = Position { term: 1, node: 1, index: 7 };
@@ -29,13 +30,13 @@ pub fn log_sample() -> Vec<u8> {
     records.iter().flat_map(|record| measured(codec::encode(record))).collect()
 }
 
-/// A record behind its length.
+/// Prefixes a record with its length.
 fn measured(record: Vec<u8>) -> Vec<u8> {
     let length = u32::try_from(record.len()).unwrap_or(u32::MAX);
     [length.to_le_bytes().to_vec(), record].concat()
 }
 
-/// Reads `bytes` as a snapshot, and as its header, whose length the first two bytes tell, and its records.
+/// Parses `bytes` twice: as a snapshot file, and as header length (2 bytes), header and records.
 pub fn snapshot(bytes: &[u8]) {
     let path = Path::new("fuzzed.snapshot");
     let _ = snapshot::parse(path, bytes);
@@ -46,7 +47,7 @@ pub fn snapshot(bytes: &[u8]) {
     }
 }
 
-/// A snapshot in the second of these forms.
+/// Returns a seed input for `snapshot`: header length, header and records.
 #[must_use]
 pub fn snapshot_sample(state: &State) -> Vec<u8> {
     let at = Some(Position { term: 1, node: 1, index: state.index });

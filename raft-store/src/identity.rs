@@ -1,7 +1,7 @@
-//! Certificates: the cluster's own authority, a node's identity, and the TLS settings made of them.
+//! Certificates: the cluster's CA, a node's identity, and the TLS configurations built from them.
 //!
-//! Only the stock verifiers of rustls decide. What they cannot know, whether the certificate's node
-//! is the one that speaks, is compared after the handshake with [`peer_node`].
+//! Only the standard verifiers of rustls are used. They cannot check that the certificate belongs to the node that the
+//! caller claims to be; that is done after the handshake with [`peer_node`].
 
 mod certificate;
 
@@ -29,25 +29,25 @@ use rustls::{
     sign::CertifiedKey,
 };
 
-/// How long a node's certificate is valid. It renews itself when a third is left.
+/// Lifetime of a node's certificate. The node renews it when a third is left.
 pub const NODE_VALIDITY: Duration = Duration::from_secs(90 * 24 * 3600);
-/// How long the authority is valid.
+/// Lifetime of the CA certificate.
 const AUTHORITY_VALIDITY: Duration = Duration::from_secs(20 * 365 * 24 * 3600);
-/// When it begins, after 1970: long before any cluster.
+/// Start of the CA certificate's validity, as time since 1970. It predates every cluster.
 const AUTHORITY_BEGINS: Duration = Duration::from_secs(50 * 365 * 24 * 3600);
 /// Clocks may differ by this much.
 const CLOCK_SKEW: Duration = Duration::from_secs(300);
 
-/// What is wrong with a certificate or a key.
+/// An error with a certificate or a key.
 #[derive(Debug, thiserror::Error)]
 pub enum IdentityError {
-    /// It cannot be made or signed.
+    /// Generating or signing failed.
     #[error("certificate: {0}")]
     Make(#[from] rcgen::Error),
-    /// TLS refuses it.
+    /// rustls rejected it.
     #[error("TLS: {0}")]
     Tls(#[from] rustls::Error),
-    /// It cannot be read.
+    /// It cannot be parsed, or has the wrong content.
     #[error("{0}")]
     Read(String),
 }
@@ -82,14 +82,14 @@ pub struct Authority {
 }
 
 impl Authority {
-    /// Makes a new one.
+    /// Creates a CA with a new key.
     ///
     /// # Errors
-    /// When the operating system gives no randomness.
+    /// If the operating system provides no randomness.
     pub fn create(cluster_name: &str) -> Result<Authority, IdentityError> {
         let key = KeyPair::generate()?;
         let mut params = fresh(&format!("NovaCron cluster {cluster_name}"), AUTHORITY_VALIDITY);
-        // It is never renewed, and the clock may be fast on the day of the founding.
+        // Backdate it: it is never renewed, and the clock may be ahead when the cluster is created.
         params.not_before = (SystemTime::UNIX_EPOCH + AUTHORITY_BEGINS).into();
         params.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
         params.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::DigitalSignature];
@@ -98,10 +98,10 @@ impl Authority {
         Ok(Authority { certificate_pem, key_pem, issuer: Issuer::new(params, key) })
     }
 
-    /// Reads one back.
+    /// Loads a CA from PEM.
     ///
     /// # Errors
-    /// When a text is not what it should be, or the key is not the certificate's.
+    /// If the PEM is invalid, the certificate is not a CA's, or the key does not match it.
     pub fn load(certificate_pem: &str, key_pem: &str) -> Result<Authority, IdentityError> {
         let key = KeyPair::from_pem(key_pem)?;
         let der = certificate(certificate_pem)?;
@@ -120,17 +120,17 @@ impl Authority {
         &self.certificate_pem
     }
 
-    /// The private key, PEM. Whoever has it is the cluster.
+    /// The private key, PEM. Secret: it can issue a certificate for any node.
     #[must_use]
     pub fn key_pem(&self) -> &str {
         &self.key_pem
     }
 
-    /// Signs the public key of a signing request for a node. What else the request wishes for is
-    /// ignored: the names are ours to give.
+    /// Issues a node's certificate for the public key of a signing request. The rest of the request is ignored; the
+    /// names come from `subject`.
     ///
     /// # Errors
-    /// When the request is malformed or its key is of another kind than ours.
+    /// If the request is malformed or its key is not ECDSA P-256.
     pub fn sign(&self, request_pem: &str, subject: &Subject) -> Result<String, IdentityError> {
         let request = CertificateSigningRequestParams::from_pem(request_pem)?;
         let algorithm = PublicKeyData::algorithm(&request.public_key);
@@ -141,14 +141,14 @@ impl Authority {
     }
 }
 
-/// Whom a certificate is for.
+/// The node for which a certificate is issued.
 #[derive(Clone, Debug)]
 pub struct Subject {
     /// The cluster.
     pub cluster: ClusterId,
     /// The node.
     pub node: NodeId,
-    /// `host:port` addresses under which it is reached; other tools than ours check these.
+    /// The node's `host:port` addresses. Only third-party tools verify these.
     pub addresses: Vec<String>,
 }
 
@@ -191,16 +191,16 @@ fn node_name(cluster: ClusterId, node: NodeId) -> String {
     format!("n{node}.{cluster}.novacron")
 }
 
-/// The name by which every node of a cluster may be verified.
+/// Returns the DNS name that is in the certificate of every node of the cluster.
 #[must_use]
 pub fn cluster_name(cluster: ClusterId) -> String {
     format!("{cluster}.novacron")
 }
 
-/// The name by which `node` alone may be verified.
+/// Returns the DNS name that is only in the certificate of `node`.
 ///
 /// # Errors
-/// Never, for the names we make.
+/// Never in practice: generated names are valid.
 pub(crate) fn server_name(
     cluster: ClusterId,
     node: NodeId,
@@ -208,27 +208,26 @@ pub(crate) fn server_name(
     node_name(cluster, node).try_into().map_err(read)
 }
 
-/// A new key and the request to have it signed: `(request, key)`, PEM.
+/// Generates a key and a signing request for it: `(request, key)`, PEM.
 ///
 /// # Errors
-/// When the operating system gives no randomness.
+/// If the operating system provides no randomness.
 pub fn signing_request() -> Result<(String, String), IdentityError> {
     let key_pem = KeyPair::generate()?.serialize_pem();
     Ok((request_for(&key_pem)?, key_pem))
 }
 
-/// The request to have a key signed that there is already, PEM.
+/// Creates a signing request for an existing key, PEM.
 ///
 /// # Errors
-/// When the text is no key.
+/// If `key_pem` is not a valid key.
 pub fn request_for(key_pem: &str) -> Result<String, IdentityError> {
     let mut params = CertificateParams::default();
     params.distinguished_name = DistinguishedName::new();
     Ok(params.serialize_request(&KeyPair::from_pem(key_pem)?)?.pem()?)
 }
 
-/// A node's certificate and key, which may be replaced while the node runs: connections made from
-/// then on use the new ones.
+/// A node's certificate and key. They can be replaced while the node runs, which affects new connections.
 #[derive(Debug)]
 pub struct Identity {
     current: RwLock<Arc<CertifiedKey>>,
@@ -236,10 +235,10 @@ pub struct Identity {
 }
 
 impl Identity {
-    /// From PEM texts.
+    /// Loads an identity from PEM.
     ///
     /// # Errors
-    /// When a text is not what it should be, or the key is not the certificate's.
+    /// If the PEM is invalid or the key does not match the certificate.
     pub fn load(
         certificate_pem: &str,
         key_pem: &str,
@@ -270,10 +269,11 @@ impl Identity {
         Ok(Arc::new(roots))
     }
 
-    /// For listeners. With `peers_only`, callers must have a certificate of the cluster.
+    /// Returns the TLS configuration for a listener. With `peers_only`, clients need a certificate from the cluster's
+    /// CA.
     ///
     /// # Errors
-    /// When TLS refuses the authority.
+    /// If rustls rejects the CA certificate.
     pub fn server(self: &Arc<Self>, peers_only: bool) -> Result<ServerConfig, IdentityError> {
         let builder = ServerConfig::builder_with_provider(provider())
             .with_protocol_versions(&[&rustls::version::TLS13])?;
@@ -288,22 +288,22 @@ impl Identity {
         if !peers_only {
             config.alpn_protocols.push(b"http/1.1".to_vec());
         }
-        // A resumed session would not verify its caller again.
+        // A resumed session would not verify the client again.
         config.send_tls13_tickets = 0;
         Ok(config)
     }
 
-    /// For calls to other nodes.
+    /// Returns the TLS configuration for calls to peers.
     ///
     /// # Errors
-    /// When TLS refuses the authority.
+    /// If rustls rejects the CA certificate.
     pub fn client(self: &Arc<Self>) -> Result<ClientConfig, IdentityError> {
         let mut config = ClientConfig::builder_with_provider(provider())
             .with_protocol_versions(&[&rustls::version::TLS13])?
             .with_root_certificates(self.roots()?)
             .with_client_cert_resolver(self.clone());
         config.alpn_protocols = vec![b"h2".to_vec()];
-        // A resumed session would present the identity of before a renewal.
+        // A resumed session would keep the old certificate after a renewal.
         config.resumption = Resumption::disabled();
         Ok(config)
     }
@@ -318,7 +318,7 @@ fn certified(
     key_pem: &str,
     authority: &CertificateDer<'static>,
 ) -> Result<CertifiedKey, IdentityError> {
-    // The authority goes along, so that whoever joins can compare it with the pin of its token.
+    // Include the CA certificate, so that a joining node can compare it with the pin in its token.
     let chain = vec![certificate(certificate_pem)?, authority.clone()];
     let key = PrivateKeyDer::from_pem_slice(key_pem.as_bytes()).map_err(read)?;
     Ok(CertifiedKey::from_der(chain, key, &provider())?)

@@ -1,14 +1,14 @@
-//! The memory of a NovaCron cluster: one Raft group over its nodes, the state every node holds, and
-//! what each keeps on its disk.
+//! The replicated storage of a NovaCron cluster: one Raft group of all nodes, the state that every node holds, and each
+//! node's data directory.
 //!
-//! | on the disk | what | when it is damaged |
+//! | on disk | content | if it is damaged |
 //! |---|---|---|
 //! | `log/` | entries and the vote, synced before they are acknowledged | the node stops |
 //! | `snapshot/` | the whole state at some entry | an older one or `state/` is used, else the node stops |
-//! | `state/` | a copy of the state and its history in sled | it is made again |
-//! | `marker` | that this directory was in use, and by whom | the node stops |
+//! | `state/` | a copy of the state and its history in sled | it is rebuilt |
+//! | `marker` | the directory's identity, and that it has been used | the node stops |
 //!
-//! Nothing outside this crate knows openraft or sled.
+//! No other crate uses openraft or sled.
 
 #[doc(hidden)]
 pub mod fuzzed;

@@ -1,6 +1,6 @@
-//! The accept loop of every listener: TLS, and limits that hold before anybody is authenticated.
+//! The accept loop of every listener: TLS, and the limits that apply before authentication.
 //!
-//! Connections end with the loop. (A server that lets them go on answers for a node that is gone.)
+//! Connections are closed when the loop ends. Otherwise they would keep responding for a node that has stopped.
 
 mod ending;
 
@@ -34,20 +34,20 @@ use tower::Service;
 
 use ending::Ending;
 
-/// What a caller may take before anybody knows who it is.
+/// Limits that apply to a client before it is authenticated.
 #[derive(Clone, Copy, Debug)]
 pub struct Limits {
-    /// Connections at one time. One caller may have half of them.
+    /// Concurrent connections. One client gets half of them at most.
     pub connections: usize,
     /// Time for the TLS handshake.
     pub handshake: Duration,
-    /// Time from the handshake to the first whole request header.
+    /// Time from the handshake to the first complete request header.
     pub first_request: Duration,
-    /// Streams of one connection.
+    /// Concurrent HTTP/2 streams per connection.
     pub streams: u32,
     /// Bytes of one request's headers.
     pub header_bytes: u32,
-    /// Time that open requests are given when the listener stops. What has no end is given none.
+    /// Time for open requests to finish when the listener stops. Endless streams are ended at once.
     pub drain: Duration,
 }
 
@@ -115,8 +115,8 @@ pub async fn serve<S, B>(
             };
             let seen = Arc::new(AtomicBool::new(false));
             let service = introduce(service, stream.connect_info(), seen.clone());
-            // HTTP/1.1 or HTTP/2, as the caller begins. One that becomes a websocket ends here and gives its place back: who
-            // answers it counts it from then on.
+            // HTTP/1.1 or HTTP/2, as the client chooses. An upgrade to a WebSocket ends this task and releases its
+            // permits; the handler limits such connections.
             let connection = builder.serve_connection_with_upgrades(TokioIo::new(stream), service);
             let mut connection = std::pin::pin!(watcher.watch(connection));
             let first = tokio::time::timeout(limits.first_request, &mut connection).await;
@@ -140,7 +140,7 @@ async fn accept(
     match listener.accept().await {
         Ok((tcp, address)) => Some((tcp, address.ip(), slot)),
         Err(error) => {
-            // Out of file descriptors, say: it must not spin.
+            // For example, out of file descriptors. Avoid a busy loop.
             tracing::warn!(%error, "cannot accept a connection; retrying");
             tokio::time::sleep(Duration::from_millis(50)).await;
             None
@@ -148,7 +148,8 @@ async fn accept(
     }
 }
 
-/// Whose an address is, as far as limits go: who has one of IPv6 has 2^64 of them.
+/// Returns the key under which limits count a client: its IPv4 address, or its IPv6 /64, since one client may control
+/// all of that.
 #[must_use]
 pub fn whose(address: IpAddr) -> IpAddr {
     match address.to_canonical() {
@@ -157,12 +158,12 @@ pub fn whose(address: IpAddr) -> IpAddr {
     }
 }
 
-/// How many connections each caller has: nobody may keep all others out.
+/// Open connections by client address, so that one client cannot lock out the others.
 #[derive(Default)]
 struct Callers(Mutex<BTreeMap<IpAddr, usize>>);
 
 impl Callers {
-    /// A place for one more connection, unless this caller has `most`.
+    /// Returns a permit for one more connection, unless the client already has `most`.
     fn admit(this: &Arc<Callers>, address: IpAddr, most: usize) -> Option<Place> {
         let whose = whose(address);
         let mut all = this.0.lock().unwrap_or_else(PoisonError::into_inner);
@@ -192,7 +193,7 @@ impl Drop for Place {
     }
 }
 
-/// The TLS handshake. Whoever speaks plain HTTP is told so, instead of a connection that breaks.
+/// Performs the TLS handshake. A client that sends plain HTTP gets an explanation instead of a broken connection.
 async fn handshake(tls: &TlsAcceptor, mut tcp: TcpStream) -> std::io::Result<TlsStream<TcpStream>> {
     /// The first byte of every TLS connection.
     const HANDSHAKE_RECORD: u8 = 0x16;
@@ -232,7 +233,7 @@ fn builder(limits: &Limits) -> auto::Builder<TokioExecutor> {
     builder
 }
 
-/// Puts who calls into each request, where tonic and handlers look for it.
+/// Adds the client's address and certificates to each request, where tonic and handlers expect them.
 fn introduce<S>(
     service: S,
     caller: TlsConnectInfo<TcpConnectInfo>,
@@ -260,7 +261,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn nobody_takes_the_places_of_all() {
+    fn connections_are_limited_per_client() {
         const MOST: usize = 2;
         let callers = Arc::new(Callers::default());
         let enter = |address: &str| Callers::admit(&callers, address.parse().unwrap(), MOST);
@@ -269,7 +270,7 @@ mod tests {
         assert!(enter("10.0.0.2").is_some());
         places.pop();
         assert!(enter("10.0.0.1").is_some());
-        // One network of IPv6 is one caller.
+        // An IPv6 /64 counts as one client.
         places.extend([enter("fd00::1").unwrap(), enter("fd00::ff:1").unwrap()]);
         assert!(enter("fd00::2:0:0:3").is_none());
         assert!(enter("fd00:0:0:1::1").is_some());

@@ -1,4 +1,4 @@
-//! The log as openraft sees it.
+//! openraft's log storage traits, implemented on the write-ahead log.
 
 use std::{fmt::Debug, io, ops::Bound, ops::RangeBounds, sync::Arc};
 
@@ -14,8 +14,8 @@ use crate::{
     wal::{Journal, Record},
 };
 
-/// Bytes of entries that one replication request carries at most, and that one step of applying
-/// loads: gRPC refuses messages over 4 MiB, and a node that catches up must not load its whole log.
+/// Most bytes of entries per replication request and per apply step. gRPC refuses messages over 4 MiB, and a node that
+/// catches up must not load its whole log.
 const READ_BYTES_MAX: usize = 2 << 20;
 
 /// The log of one node.
@@ -84,7 +84,7 @@ impl RaftLogReader<TypeConfig> for Log {
                 return Ok(None);
             }
             let entries = log.read(from, upto, READ_BYTES_MAX)?;
-            // openraft would take what is missing for applied.
+            // If the stream just ended, openraft would treat the missing entries as applied.
             let Some(last) = entries.last() else {
                 return Err(io::Error::other(format!("entry {from} is missing from the log")));
             };
@@ -118,8 +118,8 @@ impl RaftLogStorage<TypeConfig> for Log {
         self.0.write_durably(vec![Record::Ballot((*vote).into())]).await
     }
 
-    /// Written with the next batch and not synced for itself: it only saves a restarted node from
-    /// waiting for a leader before it serves stale reads.
+    /// Written with the next batch, without a sync of its own. The commit index only lets a restarted node serve stale
+    /// reads without waiting for a leader.
     async fn save_committed(&mut self, committed: Option<LogIdOf<TypeConfig>>) -> io::Result<()> {
         if let Some(committed) = committed {
             self.0.write_lazily(Record::Committed(committed.into()));

@@ -1,4 +1,4 @@
-//! How fast the log is by itself, for benchmarks.
+//! Measures the throughput of the log alone, for benchmarks.
 
 use std::{
     io,
@@ -13,18 +13,18 @@ use crate::{
     wal::{Journal, Past, Record, Wal, WalOptions},
 };
 
-/// Appends entries of so many bytes to a new log in `directory`, so many together, each time waiting until they are
-/// on the disk. The answer is how many entries a second were.
+/// Appends batches of `together` entries to a new log in `directory`, waiting for each batch to be synced. Returns
+/// entries per second.
 ///
 /// # Errors
-/// When the log cannot be made or written.
+/// If the log cannot be created or written.
 pub fn appended_per_s(
     directory: &Path,
     entry_bytes: usize,
     together: u64,
     lasting: Duration,
 ) -> io::Result<f64> {
-    /// Entries that stay in the log before the older ones are let go, as after a snapshot.
+    /// Entries kept when the log is purged, as after a snapshot.
     const KEPT: u64 = 10_000;
     let wal = Wal::open(directory, WalOptions::default(), Past::default());
     let wal = wal.map_err(io::Error::other)?;

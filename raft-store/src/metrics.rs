@@ -1,4 +1,4 @@
-//! What the store measures.
+//! The store's metrics.
 
 use std::time::Duration;
 
@@ -12,7 +12,7 @@ const OUTCOME: Label = Label {
 };
 const FOLLOWER: Label = Label { name: "follower", values: "the follower's name" };
 
-/// Since the leader took a command until it was decided on there.
+/// Time on the leader from receiving a proposal to applying it.
 pub(crate) static COMMIT: Histogram<0> = Histogram::new(
     "novacron_raft_commit_duration_seconds",
     "Time from the proposal of a command to this node as the leader until a majority had it on disk and it was applied.",
@@ -90,7 +90,7 @@ static LOSABLE: Gauge<0> = Gauge::new(
 static EVENTS: Gauge<0> =
     Gauge::new("novacron_events_kept", "Events kept, from which a watch can resume.", []);
 
-/// Everything that the store measures.
+/// All metrics of the store.
 pub static INVENTORY: &[Described] = &[
     COMMIT.described(),
     PROPOSALS.described(),
@@ -113,7 +113,7 @@ pub static INVENTORY: &[Described] = &[
     EVENTS.described(),
 ];
 
-/// Tells what is so at present.
+/// Updates the gauges from the store's current status.
 pub fn sample(store: &Store) {
     let status = store.status();
     let last = status.last_index.unwrap_or(0);
@@ -141,14 +141,14 @@ pub fn sample(store: &Store) {
     EVENTS.set::<&str>([], view.state.events.len());
 }
 
-/// Counts of proposals, kept at hand: there may be many each second.
+/// Cached handles of the proposal metrics, which are updated many times a second.
 pub(crate) struct Proposals {
     took: telemetry::series::Histogram,
     accepted: telemetry::series::Counter,
     rejected: telemetry::series::Counter,
 }
 
-/// How a leader made sure that it still leads: looked up once.
+/// Cached handles of the counters of leadership checks, by method.
 pub(crate) struct LeaderChecks {
     pub(crate) by_promises: telemetry::series::Counter,
     pub(crate) by_heartbeats: telemetry::series::Counter,
@@ -172,7 +172,7 @@ impl Proposals {
         }
     }
 
-    /// Notes what became of one that was made so long ago.
+    /// Records a proposal's outcome and, if it was applied, its duration.
     pub(crate) fn note(&self, proposed: &Proposed, took: Duration) {
         match proposed {
             Proposed::Accepted(_) => self.accepted.increment(1),

@@ -1,4 +1,4 @@
-//! What a node begins with: the newest state that can be trusted, and the log behind it.
+//! Startup recovery: finds the newest intact state that the log can continue.
 
 use std::path::Path;
 
@@ -12,20 +12,20 @@ use crate::{
     wal::Index,
 };
 
-/// A state to begin with.
+/// The state from which a node starts.
 pub(crate) struct Base {
     pub(crate) view: View,
-    /// The newest whole snapshot.
+    /// The newest intact snapshot.
     pub(crate) snapshot: Option<SnapshotFile>,
-    /// The view that the copy in sled holds, when it may be continued.
+    /// The view in the sled copy, if the log can continue it.
     pub(crate) copy: Option<View>,
 }
 
-/// Chooses among snapshots and, unless it is to be left alone, the copy. The log from there on is
-/// applied by openraft.
+/// Chooses the newest state among the snapshots and, if `with_copy`, the sled copy. openraft applies the log from
+/// there.
 ///
 /// # Errors
-/// When nothing that can be trusted reaches the log.
+/// If no intact state covers the purged part of the log.
 pub(crate) fn recover(
     directory: &Directory,
     log: &Index,
@@ -59,15 +59,15 @@ pub(crate) fn recover(
             what: "no snapshot reaches the log".to_owned(),
         }));
     }
-    // A snapshot from before the log's beginning is of no use to a peer; Raft then makes a new one.
+    // A snapshot older than the start of the log is useless to a peer. Without it, Raft builds a new one.
     let reaches = |file: &SnapshotFile| {
         file.header.at.map(|at| at.index) >= log.purged.map(|purged| purged.index)
     };
     Ok(Base { view, snapshot: file.filter(reaches), copy })
 }
 
-/// Whether a state that ends at `at` may be continued by the log: the log must know that entry.
-/// A copy that is ahead of the log is not used: what it holds was not on this node's disk yet.
+/// Whether the log can continue a state that ends at `at`: it must contain that entry, or be purged exactly up to it. A
+/// copy that is ahead of the log is not used, since its entries were not durable on this node.
 fn fits(at: Option<Position>, log: &Index) -> bool {
     let Some(at) = at else { return log.last().is_none() };
     log.purged == Some(at) || log.range(at.index, at.index + 1).any(|entry| entry.at == at)
@@ -75,8 +75,8 @@ fn fits(at: Option<Position>, log: &Index) -> bool {
 
 type Read = (SnapshotFile, View);
 
-/// The newest snapshot that is whole, and what is wrong with a newer one. A damaged one is put
-/// aside, for a person to look at.
+/// Returns the newest intact snapshot, and the error of a newer damaged one. Damaged snapshots are renamed for an admin
+/// to inspect.
 fn newest_snapshot(directory: &Path) -> Result<(Option<Read>, Option<DamageError>), DamageError> {
     let mut damage = None;
     for path in snapshot::list(directory)?.into_iter().rev() {
@@ -97,14 +97,14 @@ fn newest_snapshot(directory: &Path) -> Result<(Option<Read>, Option<DamageError
                 std::fs::rename(&path, &aside).map_err(DamageError::io(&path))?;
                 damage.get_or_insert(error);
             }
-            // It may be whole: what hindered the reading is to be mended first.
+            // The file may be intact, so do not fall back. The cause must be fixed first.
             Err(other) => return Err(other),
         }
     }
     Ok((None, damage))
 }
 
-/// Removes what a crash left half written.
+/// Removes temporary files left by a crash.
 fn remove_unfinished(directory: &Path) -> Result<(), DamageError> {
     for file in std::fs::read_dir(directory).map_err(DamageError::io(directory))? {
         let path = file.map_err(DamageError::io(directory))?.path();

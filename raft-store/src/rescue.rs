@@ -1,8 +1,8 @@
-//! What is done to a data directory while its node does not run: a cluster that has lost its majority
-//! for good goes on with one node, and one that is gone begins again from a backup.
+//! Offline changes to a stopped node's data directory: recovering with one node after quorum is lost permanently, and
+//! restoring from a backup.
 //!
-//! Both end in the same: a snapshot of the cluster's next epoch whose only member is this node, and a
-//! log that begins behind it. The snapshot comes first, so that a crash leaves the one or the other.
+//! Both produce a snapshot in the cluster's next epoch, with this node as the only member, and a log that starts after
+//! it. The snapshot is written first, so that a crash leaves either the old state or the new one.
 
 use std::{
     collections::BTreeSet,
@@ -29,7 +29,7 @@ use crate::{
     wal::{Journal, Record, Wal, WalOptions},
 };
 
-/// A data directory whose node does not run.
+/// The data directory of a stopped node.
 pub struct Stopped {
     directory: Directory,
     wal: Box<dyn Journal>,
@@ -37,11 +37,11 @@ pub struct Stopped {
 }
 
 impl Stopped {
-    /// Opens the directory of a node, and reads all of its log: the newest entries may have been decided,
-    /// though this node was not told.
+    /// Opens a node's directory and applies its whole log. The newest entries may have been committed without this node
+    /// knowing.
     ///
     /// # Errors
-    /// When the directory is in use, was never in use, or cannot be trusted.
+    /// If the directory is in use, has never been used, or is damaged.
     pub fn open(root: &Path) -> Result<Stopped, StoreError> {
         if !root.join("marker").exists() {
             return Err(StoreError::Raft(format!("{} holds no node", root.display())));
@@ -64,22 +64,22 @@ impl Stopped {
         Ok(Stopped { directory, wal: Box::new(wal), view: successor.view() })
     }
 
-    /// What it knows.
+    /// The state after the last log entry.
     #[must_use]
     pub fn state(&self) -> &State {
         &self.view.state
     }
 
-    /// The members of the group.
+    /// The members of the Raft group.
     #[must_use]
     pub fn members(&self) -> BTreeSet<NodeId> {
         self.view.members.peers.keys().copied().collect()
     }
 
-    /// Has the cluster go on with `node` alone, which is one of its nodes, at its next epoch.
+    /// Recovers the cluster in its next epoch with `node`, one of its nodes, as the only member.
     ///
     /// # Errors
-    /// When the directory cannot be written.
+    /// If the directory cannot be written.
     pub async fn go_on_alone(self, node: Node) -> Result<State, StoreError> {
         let epoch = self.view.state.epoch.saturating_add(1);
         let anew = Anew { node: node.clone(), epoch, credentials: Vec::new(), tokens: Vec::new() };
@@ -92,7 +92,7 @@ impl Stopped {
             let log = self.wal.index();
             (log.ballot, log.last())
         };
-        // Later than anything that anybody may have written or voted for in the epoch before.
+        // The new position must be later than every entry and vote that this node has from the previous epoch.
         let term = ballot.map_or(0, |ballot| ballot.term).max(last.map_or(0, |last| last.term));
         let index = state.index.max(last.map_or(0, |last| last.index)) + 1;
         let at = Position { term: term + 1, node: node.id, index };
@@ -106,18 +106,17 @@ impl Stopped {
         let written = self.wal.write_durably(records).await;
         written.map_err(DamageError::io(&self.directory.log()))?;
         self.wal.close();
-        // Who remembers more is shut out.
+        // Peers that know of later acknowledgements are in the old epoch, and are refused.
         self.directory.amend(|marker| marker.trust = Trust::Whole)?;
         Ok(state)
     }
 }
 
-/// Fills the data directory of a node that is being set up with a backup: the cluster goes on from
-/// there, with this node alone, at its next epoch. The node's id is the index after the backup's, as if
-/// it had joined there: ids are never given twice.
+/// Restores a backup into the data directory of a new node. The cluster continues in its next epoch with this node as
+/// the only member. The node's id is the index after the backup's, as if it had joined there, so ids are never reused.
 ///
 /// # Errors
-/// When the directory was in use or cannot be written.
+/// If the directory has been used or cannot be written.
 pub async fn restore(root: &Path, saved: &State, anew: Anew) -> Result<State, StoreError> {
     let node = anew.node.clone();
     let stopped = Stopped::open_as(root, node.store)?;
@@ -128,19 +127,19 @@ pub async fn restore(root: &Path, saved: &State, anew: Anew) -> Result<State, St
     stopped.begin_with(state, &node).await
 }
 
-/// Reads a backup, all of it.
+/// Reads and verifies a whole backup.
 ///
 /// # Errors
-/// What is wrong with it, and where.
+/// If the file is unreadable, damaged, or from a newer release.
 pub fn read_backup(file: &Path) -> Result<State, DamageError> {
     snapshot::read(file).map(|(_, state)| state)
 }
 
 impl Store {
-    /// Writes a view into a directory of its own as a backup, and reads it back. Blocks.
+    /// Writes a view as a backup into a dedicated directory, and verifies it by reading it back. Blocks.
     ///
     /// # Errors
-    /// When the file cannot be written, or is not what was written.
+    /// If the file cannot be written, or reads back differently.
     pub fn back_up(view: &View, directory: &Path) -> Result<PathBuf, DamageError> {
         let header =
             Header { at: view.at, members: view.members.clone(), members_at: view.members_at };

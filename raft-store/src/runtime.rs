@@ -1,5 +1,4 @@
-//! The runtime that openraft runs on: tokio, with one source of chance for everything, which a
-//! simulation seeds.
+//! openraft's async runtime: tokio, with a single source of randomness that a simulation can seed.
 
 use std::{fmt, time::Duration};
 
@@ -7,7 +6,7 @@ use openraft_rt::{AsyncRuntime, OptionalSend};
 use openraft_rt_tokio::{TokioInstant, TokioRuntime};
 use rand::{SeedableRng as _, rngs::SmallRng};
 
-/// See the module.
+/// The tokio runtime with a seedable random number generator.
 pub struct Runtime(TokioRuntime);
 
 impl fmt::Debug for Runtime {
@@ -64,7 +63,7 @@ impl AsyncRuntime for Runtime {
         TokioRuntime::is_panic(error)
     }
 
-    /// Seeded by [`fastrand`], from which everything else here draws too.
+    /// Seeded from [`fastrand`], which the rest of this crate uses too.
     fn thread_rng() -> SmallRng {
         SmallRng::seed_from_u64(fastrand::u64(..))
     }

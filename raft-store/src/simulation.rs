@@ -1,6 +1,6 @@
-//! Stores in a simulated world: one thread, one source of chance, and what was not synced is gone when a node
-//! crashes. What is simulated is below TLS, below the log's files and above nothing else: proposals, reads, the
-//! state machine, snapshots, elections and everything that nodes say to each other are the real ones.
+//! Stores for deterministic simulation: one thread, one source of randomness, and disks that lose unsynced writes. Only
+//! TLS connections and the log's files are replaced. Proposals, reads, the state machine, snapshots, elections and the
+//! protocol between nodes are the real code.
 
 use std::{
     io,
@@ -28,14 +28,14 @@ use crate::{
     wal::{Done, Index, Journal, Lazy, Record},
 };
 
-/// Who is at the other end of a wire.
+/// The node at the other end of a connection. Replaces its certificate.
 #[derive(Clone, Copy, Debug)]
 pub struct Caller(pub NodeId);
 
-/// A wire to another node, or none.
+/// The result of connecting to a peer.
 pub type Wired = io::Result<Box<dyn Wire>>;
 
-/// What a store stands on here.
+/// The simulated environment of a store.
 pub struct World {
     /// Time since the machine booted.
     pub since_boot: fn() -> Duration,
@@ -43,9 +43,9 @@ pub struct World {
     pub wall_ms: fn() -> u64,
     /// Connects to an address.
     pub dial: fn(String) -> BoxFuture<'static, Wired>,
-    /// Who connects to this node.
+    /// Incoming connections.
     pub incoming: BoxStream<'static, (Caller, Box<dyn Wire>)>,
-    /// What outlives a crash of the node.
+    /// The log's disk, which survives a crash of the node.
     pub disk: Arc<Disk>,
 }
 
@@ -58,10 +58,10 @@ impl Dial for Dialer {
 }
 
 impl Store {
-    /// As [`Store::open`], in a simulated world.
+    /// Like [`Store::open`], in a simulated environment.
     ///
     /// # Errors
-    /// As there.
+    /// As [`Store::open`].
     pub async fn open_simulated(options: Options, world: World) -> Result<Store, StoreError> {
         let directory = Directory::open(&options.directory, options.store)?;
         let log = Arc::new(MemoryLog::open(world.disk));
@@ -95,32 +95,32 @@ async fn serve(
             let mut builder = auto::Builder::new(TokioExecutor::new()).http2_only();
             builder
                 .http2()
-                // It would tell the time of the machine.
+                // The header would contain the real time.
                 .auto_date_header(false)
                 .timer(TokioTimer::new())
                 .keep_alive_interval(Duration::from_secs(10))
                 .keep_alive_timeout(Duration::from_secs(5));
             let service = TowerToHyperService::new(service);
-            // It ends when either side is gone.
+            // Ends when either side disconnects.
             let _ = builder.serve_connection(TokioIo::new(wire), service).await;
         });
     }
 }
 
-/// The disk under a node's log: what was synced, and what was only written.
+/// A simulated disk for a node's log, with synced and unsynced records.
 #[derive(Debug, Default)]
 pub struct Disk(Mutex<Platters>);
 
 #[derive(Debug, Default)]
 struct Platters {
     synced: Index,
-    /// In the order of writing.
+    /// Unsynced records, in write order.
     written: Vec<Record>,
 }
 
 impl Disk {
-    /// The power goes: of what was only written, the first `kept` records happen to be there, the rest is
-    /// gone. The answer is how many are.
+    /// Simulates a power loss. `kept` gets the number of unsynced records and returns how many of the first survive.
+    /// Returns the number lost.
     pub fn lose_power(&self, kept: impl FnOnce(usize) -> usize) -> usize {
         let mut platters = self.platters();
         let written = std::mem::take(&mut platters.written);
@@ -129,7 +129,7 @@ impl Disk {
         written.len() - kept
     }
 
-    /// All that was written stays. So it does too when only a process dies: the system writes it in the end.
+    /// Makes all written records durable. Also models a process crash, after which the kernel still writes them.
     pub fn sync(&self) {
         let mut platters = self.platters();
         let written = std::mem::take(&mut platters.written);
@@ -145,7 +145,7 @@ impl Disk {
     }
 }
 
-/// The log of one node, on such a disk.
+/// A node's log on a simulated disk.
 struct MemoryLog {
     index: RwLock<Index>,
     lazy: Lazy,
@@ -161,7 +161,7 @@ impl MemoryLog {
     }
 }
 
-/// Takes all that waits, syncs once, and tells everybody, as the writer of files does.
+/// Group commit, as in the real writer: takes the queued writes, syncs once, and calls their callbacks.
 async fn write(disk: Arc<Disk>, mut writes: mpsc::UnboundedReceiver<(Vec<Record>, Done)>) {
     let mut batch = Vec::new();
     while writes.recv_many(&mut batch, 64).await > 0 {

@@ -1,11 +1,11 @@
-//! Snapshot files: the whole state at some entry, so that the log before it may go.
+//! Snapshot files: the whole state at some entry, so that the log up to it can be purged.
 //!
 //! ```text
 //!  magic  header  frame*  end
 //!  frame: length u32, crc u32, zstd( (length u32, record)* )        the last frame is empty
 //! ```
 //!
-//! A file is whole or it is not there: it is written under another name, synced and renamed.
+//! Files appear atomically: each is written under a temporary name, synced and renamed.
 
 use std::{
     fs::File,
@@ -27,18 +27,18 @@ use crate::{
 const MAGIC: &[u8; 8] = b"NCSNAP01";
 /// Uncompressed bytes of a frame.
 const FRAME_BYTES_SOFT: usize = 1 << 20;
-/// Longest frame that is believed, packed or not. A record is at most an event, and all events of
-/// the ring together are bounded far below this.
+/// Longest valid frame, compressed or not. The largest record is an event, and the whole ring buffer of events is far
+/// smaller than this.
 const FRAME_BYTES_MAX: usize = 256 << 20;
 const ZSTD_LEVEL: i32 = 1;
 /// How many snapshots are kept: the newest, and one in case it is damaged.
 const KEPT: usize = 2;
 
-/// What a snapshot says of itself.
+/// A snapshot's Raft metadata.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Header {
-    /// The newest entry in it.
+    /// The last included entry.
     pub(crate) at: Option<Position>,
     /// The membership in force.
     pub(crate) members: Members,
@@ -87,7 +87,7 @@ pub(crate) fn write(
     adopt(directory, &temporary, header)
 }
 
-/// Gives a whole, synced file its name, and removes those it replaces.
+/// Renames a complete, synced file to its final name, and removes the snapshots that it replaces.
 pub(crate) fn adopt(
     directory: &Path,
     temporary: &Path,
@@ -98,7 +98,7 @@ pub(crate) fn adopt(
     let sync = File::open(directory).and_then(|directory| directory.sync_all());
     sync.map_err(DamageError::io(directory))?;
     for old in list(directory)?.into_iter().rev().skip(KEPT).filter(|old| *old != path) {
-        // A build and an install at the same time remove the same one.
+        // A concurrent build and install may both remove the same file.
         match std::fs::remove_file(&old) {
             Err(error) if error.kind() != std::io::ErrorKind::NotFound => {
                 return Err(DamageError::io(&old)(error));
@@ -122,7 +122,7 @@ pub(crate) fn list(directory: &Path) -> Result<Vec<PathBuf>, DamageError> {
     Ok(files)
 }
 
-/// Names sort like positions: of what is committed, a higher index never has an earlier term.
+/// Names sort like log positions: among committed entries, a higher index never has a lower term.
 fn file_name(at: Option<Position>) -> String {
     let (index, term) = at.map_or((0, 0), |at| (at.index, at.term));
     format!("{index:020}-{term:020}.snapshot")
@@ -134,7 +134,7 @@ pub(crate) fn read(path: &Path) -> Result<(SnapshotFile, State), DamageError> {
     parse(path, BufReader::new(file))
 }
 
-/// Reads and verifies what is in the file at `path`.
+/// Parses and verifies a snapshot. `path` is used for errors and the result.
 pub(crate) fn parse(path: &Path, file: impl Read) -> Result<(SnapshotFile, State), DamageError> {
     let mut reader = Reader::begin(path, file)?;
     let header = reader.header()?;
@@ -167,7 +167,7 @@ pub(crate) fn parse(path: &Path, file: impl Read) -> Result<(SnapshotFile, State
     Ok((SnapshotFile { path: path.to_owned(), header }, state))
 }
 
-/// The bytes of a file with these frames.
+/// Builds a snapshot file in memory from these frames.
 pub(crate) fn wrap(frames: &[&[u8]]) -> std::io::Result<Vec<u8>> {
     let mut out = MAGIC.to_vec();
     for frame in frames.iter().chain([&[].as_slice()]) {
@@ -209,7 +209,7 @@ impl<R: Read> Reader<R> {
         codec::decode(&frame).map_err(|error| self.newer(&error))
     }
 
-    /// The next frame, or nothing after the last.
+    /// Reads the next frame; `None` at the end marker.
     fn frame(&mut self) -> Result<Option<Vec<u8>>, DamageError> {
         let head = self.take(8)?;
         let number =
@@ -242,14 +242,14 @@ impl<R: Read> Reader<R> {
             if error.kind() == std::io::ErrorKind::UnexpectedEof {
                 return self.damaged("the file is cut");
             }
-            // It may be whole.
+            // An I/O error is not damage: the file may be intact.
             DamageError::io(&self.path)(error)
         })?;
         self.offset += count as u64;
         Ok(bytes)
     }
 
-    /// What has the right checksum is as it was written.
+    /// The checksum matched, so data that cannot be decoded comes from a newer release.
     fn newer(&self, error: &codec::DecodeError) -> DamageError {
         let what = format!("{error}; a newer program wrote it: install the newer program");
         DamageError::Newer { file: self.path.clone(), what }

@@ -1,4 +1,4 @@
-//! The state machine: applies entries, publishes views, makes and takes snapshots.
+//! The Raft state machine: applies entries, publishes views, builds and installs snapshots.
 
 use std::{
     io,
@@ -32,17 +32,17 @@ use crate::{
     view::View,
 };
 
-/// What openraft hands around as a snapshot.
+/// The snapshot data type for openraft.
 #[derive(Clone, Debug)]
 pub struct SnapshotContent {
     pub(crate) file: SnapshotFile,
-    /// The state in it, where it was read already.
+    /// The file's state, if it has been read already.
     pub(crate) state: Option<Arc<State>>,
 }
 
 type Snapshot = openraft::alias::SnapshotOf<TypeConfig, SnapshotContent>;
 
-/// The newest snapshot; shared with builders, which run beside the machine.
+/// The newest snapshot. Shared with builders, which run concurrently with the state machine.
 type Current = Arc<Mutex<Option<SnapshotFile>>>;
 
 /// The state machine of one node.
@@ -54,7 +54,7 @@ pub struct StateMachine {
 }
 
 impl StateMachine {
-    /// Begins with `view`; snapshots go to `directory`.
+    /// Starts from `view`. Snapshots are stored in `directory`.
     pub(crate) fn new(
         view: View,
         current: Option<SnapshotFile>,
@@ -67,7 +67,7 @@ impl StateMachine {
     }
 }
 
-/// A view that takes entries in.
+/// Builds the next view from log entries.
 pub(crate) struct Successor {
     applier: Applier,
     at: Option<Position>,
@@ -76,13 +76,12 @@ pub(crate) struct Successor {
 }
 
 impl Successor {
-    /// Of `view`.
     pub(crate) fn of(view: View) -> Successor {
         let View { state, at, members, members_at } = view;
         Successor { applier: Applier::new(state), at, members, members_at }
     }
 
-    /// Takes in the next entry.
+    /// Applies the next entry.
     pub(crate) fn take(&mut self, entry: LogEntry) -> io::Result<Answer> {
         let index = entry.at.index;
         let answer = match entry.payload {
@@ -105,14 +104,15 @@ impl Successor {
         Ok(answer)
     }
 
-    /// The view after the last one.
+    /// Returns the view after the last applied entry.
     pub(crate) fn view(self) -> View {
         let Successor { applier, at, members, members_at } = self;
         View { state: applier.finish(), at, members, members_at }
     }
 }
 
-/// What is proposed, unless this node must not go on.
+/// Decodes a proposal. Fails, which stops the node, if the entry needs a newer release or shows that this node's state
+/// has diverged.
 fn decode(state: &State, index: u64, bytes: &Bytes) -> io::Result<Envelope> {
     let envelope: Envelope = codec::decode(bytes).map_err(|error| {
         let message = format!(
@@ -144,12 +144,12 @@ fn decode(state: &State, index: u64, bytes: &Bytes) -> io::Result<Envelope> {
     Ok(envelope)
 }
 
-/// The protocol that is in force after a command, if that is another one.
+/// Returns the protocol version that `command` puts in force, if any.
 fn begins(state: &State, command: &Command) -> Option<u32> {
     let Command::Cluster(command) = command else { return None };
     match command {
         ClusterCommand::Found(founding) => Some(founding.protocol_version),
-        // What the law refuses changes nothing.
+        // The state machine refuses a version that not all nodes support.
         ClusterCommand::Raise { to } => Some(*to).filter(|to| *to <= state.protocol_common()),
         ClusterCommand::Tick(_) => None,
     }
@@ -172,7 +172,7 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
         let mut answers = Vec::new();
         while let Some((mut entry, responder)) = entries.try_next().await? {
             let mut next = None;
-            // Not before there is a cluster.
+            // Inject the bug only after the cluster has formed.
             if entry.log_id.index > 300 && InjectedBug::AppliesOutOfOrder.is_active() {
                 next = entries.try_next().await?;
                 if let Some((next, _)) = &mut next {
@@ -186,7 +186,7 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
         }
         let view = next_view.view();
         debug_check(&view.state);
-        // Shown before it is answered: whoever was answered reads what it wrote.
+        // Publish the view before responding, so that clients read their own writes.
         let mut view = Arc::new(view);
         self.views.send_if_modified(|shown| {
             std::mem::swap(shown, &mut view);
@@ -195,7 +195,7 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
         for (responder, answer) in answers {
             responder.send(answer);
         }
-        // Only then are those woken who wait for news, of whom there may be a thousand, and the last view is freed.
+        // Wake the watchers (there may be a thousand) and free the old view only after responding.
         self.views.send_modify(|_| ());
         drop(view);
         Ok(())
@@ -250,7 +250,7 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
     }
 }
 
-/// Makes snapshots of one view.
+/// Builds a snapshot of one view.
 pub struct Builder {
     view: Arc<View>,
     directory: PathBuf,
@@ -295,7 +295,8 @@ fn membership(view: &View) -> io::Result<StoredMembership> {
     Ok(StoredMembership::new(view.members_at.map(Into::into), membership))
 }
 
-/// Debug builds check every invariant now and then while that is cheap; the law's own tests do at each step.
+/// Checks all invariants in debug builds, at every 16th entry while the state is small. The tests in `domain/` check
+/// after every entry.
 fn debug_check(state: &State) {
     const ROWS_MAX: usize = 500;
     const EVERY: u64 = 16;

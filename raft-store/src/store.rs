@@ -1,4 +1,4 @@
-//! The handle to the cluster's state on one node: propose, read, and who belongs to the group.
+//! A node's handle to the cluster's state: proposals, reads and Raft membership.
 
 pub(crate) mod confirm;
 mod core;
@@ -53,7 +53,7 @@ use crate::{
     witness::Witness,
 };
 
-/// Why a store cannot be opened or founded.
+/// An error from opening a store or creating a cluster.
 #[derive(Debug, thiserror::Error)]
 pub enum StoreError {
     /// The data directory cannot be used.
@@ -67,13 +67,13 @@ pub enum StoreError {
     Listen {
         /// The address.
         address: SocketAddr,
-        /// What the operating system said.
+        /// The operating system's error.
         source: std::io::Error,
     },
-    /// Raft refused to start or to begin.
+    /// Raft failed to start or initialise, or has stopped.
     #[error("raft: {0}")]
     Raft(String),
-    /// The founding command was refused.
+    /// The command that creates the cluster failed.
     #[error(transparent)]
     Propose(#[from] ProposeError),
 }
@@ -85,10 +85,10 @@ pub struct Store {
     running: Arc<Running>,
 }
 
-/// What ends with the node.
+/// The resources that are released at shutdown.
 struct Running {
     log: Arc<dyn Journal>,
-    /// None in a simulation: sled has threads and a disk of its own.
+    /// `None` in a simulation, because sled uses real threads and files.
     copier: Option<Copier>,
     stop: watch::Sender<bool>,
     serving: std::sync::Mutex<Option<JoinHandle<()>>>,
@@ -103,17 +103,16 @@ impl Running {
 }
 
 impl Store {
-    /// Opens the data directory and joins in: the log is read, the state restored, the peer
-    /// listener opened.
+    /// Opens the data directory, reads the log, restores the state, starts Raft and listens for peers.
     ///
     /// # Errors
-    /// [`StoreError::Damage`] when the directory cannot be trusted: the node must not serve then.
+    /// [`StoreError::Damage`] if the directory is unusable. The node must not serve then.
     pub async fn open(options: Options, identity: &Arc<Identity>) -> Result<Store, StoreError> {
         let (root, wal_options, store) = (options.directory.clone(), options.wal, options.store);
         let opened = tokio::task::spawn_blocking(move || {
             let directory = Directory::open(&root, store)?;
             let wal = Wal::open(&directory.log(), wal_options, directory.past())?;
-            // From here on the log holds its first checkpoint.
+            // The log now contains its first checkpoint.
             directory.begin()?;
             let base = recovery::recover(&directory, &wal.index(), true)?;
             Ok::<_, DamageError>((directory, wal, base))
@@ -143,7 +142,7 @@ impl Store {
         Ok(store)
     }
 
-    /// Starts Raft on `environment`. Nobody is listened to yet.
+    /// Starts Raft in `environment`, without listening for peers yet.
     pub(crate) async fn assemble(
         options: Options,
         directory: Directory,
@@ -188,10 +187,10 @@ impl Store {
         Ok(Store { core, running: Arc::new(running) })
     }
 
-    /// Begins a cluster of which this node is the only member.
+    /// Creates a cluster with this node as the only member.
     ///
     /// # Errors
-    /// When the directory belongs to a cluster already, or the log cannot be written.
+    /// If the directory already belongs to a cluster, or the log cannot be written.
     pub async fn found(&self, peer_address: &str, founding: Founding) -> Result<(), StoreError> {
         let peers: BTreeMap<u64, Peer> =
             [(self.core.me.node, Peer { address: peer_address.to_owned() })].into();
@@ -211,11 +210,10 @@ impl Store {
         Ok(())
     }
 
-    /// Proposes a command, here or through the leader, and waits until it is decided.
+    /// Proposes a command, forwarding it to the leader if necessary, and waits until it is committed and applied there.
     ///
     /// # Errors
-    /// [`ProposeError`]; a command with a `request` is tried again until it is known what became of
-    /// it, or the time is up.
+    /// [`ProposeError`]. A command with a `request` is retried until its outcome is known or the deadline passes.
     pub async fn propose(
         &self,
         principal: Principal,
@@ -225,7 +223,7 @@ impl Store {
         self.core.propose(principal, request, command).await
     }
 
-    /// Proposes as this node.
+    /// Proposes a command with this node as the principal.
     ///
     /// # Errors
     /// As [`Store::propose`].
@@ -233,45 +231,45 @@ impl Store {
         self.core.propose(Principal::Node(self.core.me.node), None, command).await
     }
 
-    /// Begins to fetch a file that another node shares, if it has it; see [`Options::shared`].
+    /// Starts fetching a file from a peer's [`Options::shared`] directory. `None` if the peer does not have it.
     ///
     /// # Errors
-    /// Why it cannot be had from there, in a sentence.
+    /// A message, if the peer is unknown, unreachable or refuses.
     pub async fn fetch(&self, from: NodeId, file: Digest) -> Result<Option<Fetch>, String> {
         Fetch::begin(&self.core.pool, from, file).await
     }
 
-    /// Opens a connection to who takes them on another node: see [`Store::connections`].
+    /// Opens a connection to a peer, which accepts it through [`Store::connections`].
     ///
     /// # Errors
-    /// Why there is none, in a sentence.
+    /// A message, if the peer is unknown, unreachable or refuses.
     pub async fn connect(&self, to: NodeId) -> Result<DuplexStream, String> {
         transport::pipe::connect(&self.core.pool, to).await
     }
 
-    /// The connections that drivers of other nodes open to those of this one. Who asks first is given them all.
+    /// Returns the connections that peers' drivers open to this node's drivers. Only the first caller receives any.
     #[must_use]
     pub fn connections(&self) -> mpsc::Receiver<DuplexStream> {
-        /// Connections that nobody has taken yet; more are refused.
+        /// Backlog of connections not yet accepted. Further ones are refused.
         const WAITING_MAX: usize = 64;
         let (sender, receiver) = mpsc::channel(WAITING_MAX);
         let _ = self.core.connections.set(sender);
         receiver
     }
 
-    /// The newest view, without asking anybody: it may be old.
+    /// Returns this node's newest view, which may be stale.
     #[must_use]
     pub fn view(&self) -> Arc<View> {
         self.core.views.borrow().clone()
     }
 
-    /// The slowest sync of the log since this was asked last, milliseconds.
+    /// Returns the duration of the slowest log sync since the last call, ms.
     #[must_use]
     pub fn slowest_sync_ms(&self) -> u32 {
         self.running.log.slowest_sync_ms()
     }
 
-    /// All views to come. Slow readers miss some in between, never the newest.
+    /// Subscribes to views. A slow reader skips some, but always gets the newest.
     #[must_use]
     pub fn views(&self) -> watch::Receiver<Arc<View>> {
         self.core.views.clone()
@@ -295,14 +293,13 @@ impl Store {
         self.core.pool.removed.subscribe()
     }
 
-    /// Waits until Raft has stopped by itself, and says why: the log cannot be written, an entry
-    /// cannot be applied, the node has forgotten what it acknowledged, or it was shut down.
+    /// Waits until Raft stops, and returns the reason: the log cannot be written, an entry cannot be applied, the node
+    /// has lost acknowledged data, or it was shut down.
     pub async fn stopped(&self) -> StoreError {
         self.core.stopped().await
     }
 
-    /// Ends: hands nothing over (see [`Store::transfer_leader`]), but leaves everything that was
-    /// acknowledged on the disk.
+    /// Shuts down, with all acknowledged data on disk. Does not transfer leadership; see [`Store::transfer_leader`].
     pub async fn shutdown(&self) {
         const PATIENCE: Duration = Duration::from_secs(5);
         self.running.stop.send_replace(true);

@@ -1,4 +1,4 @@
-//! Tests of what this crate keeps to itself: the log, snapshots and the copy, whole and damaged.
+//! Tests of the crate's internals: the log, snapshots and the copy, intact and damaged.
 
 mod conformance;
 mod copy;
@@ -40,7 +40,7 @@ fn entry(index: u64) -> LogEntry {
     LogEntry { at: at(index), payload: Payload::Proposal(bytes) }
 }
 
-/// The `index`-th command of a small history: the founding, then a project each.
+/// Returns command `index` of a small history. The first creates the cluster; each later one creates a project.
 fn command(index: u64) -> Envelope {
     let command = if index == 1 {
         Command::Cluster(ClusterCommand::Found(Box::new(Founding {

@@ -1,4 +1,4 @@
-//! How nodes talk: gRPC over mutual TLS, from the first byte.
+//! Transport between nodes: gRPC, always over mutual TLS.
 
 mod client;
 mod file;
@@ -26,25 +26,26 @@ use tonic::metadata::{BinaryMetadataValue, MetadataMap};
 const HEADER: &str = "novacron-header-bin";
 /// Set on a refusal that tells a node that it was removed.
 const REMOVED: &str = "novacron-removed";
-/// What a node had acknowledged, and what it remembers of others: with each request of Raft.
+/// Sent with each Raft request: the sender's progress at startup, and the last acknowledgement that it knows from the
+/// receiver.
 const GREETING: &str = "novacron-greeting-bin";
-/// Set on a refusal that tells a node that it has forgotten what it acknowledged.
+/// Set on a refusal that tells a node that it has lost acknowledged data.
 const FORGOT: &str = "novacron-forgot";
-/// Which process answers a request of Raft.
+/// The id of the process that responds to a Raft request.
 const RUN: &str = "novacron-run";
-/// Largest message, bytes: a piece of a snapshot, a batch of entries, or one large entry.
+/// Largest message, bytes: a chunk of a snapshot, a batch of entries, or one large entry.
 const MESSAGE_BYTES_MAX: usize = 16 << 20;
 
-/// Who this node is to others.
+/// The identity that this node sends to peers.
 #[derive(Clone, Debug)]
 pub struct Me {
     /// The cluster.
     pub cluster: ClusterId,
     /// The node.
     pub node: NodeId,
-    /// Its data directory.
+    /// The id of its data directory.
     pub store: StoreId,
-    /// How often it was started.
+    /// Number of times that the directory was opened.
     pub boots: u64,
 }
 
@@ -63,7 +64,7 @@ impl Me {
     }
 }
 
-/// Which process answered; older programs do not say.
+/// Returns the id of the responding process. Older releases do not send it.
 fn run_of(metadata: &MetadataMap) -> Option<u64> {
     metadata.get(RUN)?.to_str().ok()?.parse().ok()
 }

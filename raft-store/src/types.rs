@@ -1,7 +1,7 @@
-//! What openraft is told about us, and the plain forms in which its values are written and sent.
+//! The type configuration for openraft, and the forms in which its values are stored and sent.
 //!
-//! openraft's own serialised forms change between releases; ours are these, with the encoding rules
-//! of [`domain::codec`].
+//! openraft's own serialisation changes between releases, so these types are used instead, encoded by
+//! [`domain::codec`].
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -21,11 +21,11 @@ impl std::fmt::Display for Proposal {
     }
 }
 
-/// The answer to a proposal; entries that carry none are answered with nothing.
+/// The result of applying an entry. `None` for blank and membership entries.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Answer(pub Option<Result<Outcome, Rejected>>);
 
-/// Where a peer is reached.
+/// A peer's address.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Peer {
@@ -75,7 +75,7 @@ impl From<Position> for LogId {
     }
 }
 
-/// A vote, given or confirmed. Later leaders have greater ones.
+/// A Raft vote. Later leaders have greater ones.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Ballot {
@@ -104,7 +104,7 @@ impl From<Ballot> for Vote {
     }
 }
 
-/// Who belongs to the group: one set of voters, or two while it changes.
+/// The Raft membership: one set of voters, or two during joint consensus.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Members {
@@ -135,14 +135,14 @@ impl TryFrom<Members> for Membership {
     }
 }
 
-/// What an entry carries.
+/// The content of a log entry.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Payload {
     /// Nothing: a new leader's first entry.
     Blank,
     /// A proposal.
     Proposal(Bytes),
-    /// A change of the group.
+    /// A membership change.
     Members(Members),
 }
 
@@ -150,14 +150,14 @@ pub enum Payload {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct LogEntry {
-    /// Where it stands.
+    /// Its log id.
     pub at: Position,
-    /// What it carries.
+    /// Its content.
     pub payload: Payload,
 }
 
 impl LogEntry {
-    /// About as many bytes as it takes, in memory and in a message.
+    /// Returns its approximate size, in memory and in a message.
     pub(crate) fn bytes(&self) -> usize {
         match &self.payload {
             Payload::Blank => 64,

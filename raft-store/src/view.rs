@@ -1,15 +1,15 @@
-//! What readers see: the state after some entry, and who belongs to the group.
+//! Views for readers: the state and the Raft membership after some entry.
 
 use domain::{Revision, State, id::NodeId};
 
 use crate::types::{Members, Position};
 
-/// A consistent view. It never changes; the next one is another.
+/// An immutable, consistent view of the state.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct View {
     /// The state.
     pub state: State,
-    /// The newest entry in it.
+    /// The last applied entry.
     pub at: Option<Position>,
     /// The membership in force.
     pub members: Members,
@@ -17,30 +17,29 @@ pub struct View {
     pub members_at: Option<Position>,
 }
 
-/// What differs when something has happened: there is a new event, or another node leads. Of two views with entries
-/// between them that only let time go on it is the same.
+/// A marker that changes with each new event or leader. Entries that only advance time leave it equal.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Happened {
     event: Revision,
-    /// In which term, and which node.
+    /// Term and leader of the last applied entry.
     leads: Option<(u64, NodeId)>,
 }
 
 impl View {
-    /// What has happened up to it.
+    /// Returns the change marker of this view.
     #[must_use]
     pub fn happened(&self) -> Happened {
         let leads = self.at.map(|at| (at.term, at.node));
         Happened { event: self.state.events.newest(), leads }
     }
 
-    /// The newest entry in it, as a revision.
+    /// Returns the revision of the last applied entry.
     #[must_use]
     pub fn revision(&self) -> Revision {
         self.state.revision()
     }
 
-    /// The hash of the whole history up to it: equal on all nodes at equal revisions.
+    /// Returns the hash of the whole history up to this view. It is equal on all nodes at the same revision.
     #[must_use]
     pub fn chain(&self) -> domain::id::Digest {
         self.state.chain

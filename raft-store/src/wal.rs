@@ -1,14 +1,12 @@
-//! The log on disk: entries, the vote and what was committed, in the order in which they became
-//! true.
+//! The write-ahead log: entries, the vote and the commit index, in the order in which they were recorded.
 //!
-//! One thread writes. It takes all that waits, writes it as one checksummed frame, syncs once, and
-//! then tells everybody in it. A frame is written only after the one before is on the disk, so a
-//! broken frame that is followed by a whole one is damage, and a broken last frame was never
-//! acknowledged. After a failed write or sync nothing is written any more: what the disk holds is
-//! then unknown, and a second sync would lie.
+//! One thread does group commits: it takes all queued writes, writes them as one checksummed frame, syncs once, and
+//! calls their callbacks. A frame is written only after the previous one is on disk. So a broken frame followed by a
+//! valid one is damage, while a broken last frame was never acknowledged. After a failed write or sync nothing more is
+//! written: the disk's content is then unknown, and a second sync could falsely succeed.
 //!
-//! Frames stand in segment files that are written full of zeros beforehand and used again after
-//! they are purged: a sync then has no file system metadata to write.
+//! Frames are stored in segment files, which are pre-filled with zeros and reused after a purge, so that a sync has no
+//! file system metadata to write.
 
 pub(crate) mod frame;
 mod index;
@@ -38,10 +36,10 @@ use crate::{
     witness::Memory,
 };
 
-/// One thing that became true.
+/// One change to the log.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum Record {
-    /// The first record of a segment: all that earlier segments said besides entries.
+    /// The first record of a segment: the state from earlier segments, except for entries.
     Checkpoint {
         ballot: Option<Ballot>,
         purged: Option<Position>,
@@ -51,17 +49,17 @@ pub(crate) enum Record {
     },
     Entry(LogEntry),
     Ballot(Ballot),
-    /// Entries after this one are no more; `None` leaves none.
+    /// Removes the entries after this one. `None` removes all.
     Truncate(Option<Position>),
-    /// Entries up to this one are in a snapshot.
+    /// Removes the entries up to and including this one, which a snapshot covers.
     Purge(Position),
     Committed(Position),
-    /// What other nodes have acknowledged. Since protocol 5.
+    /// The known acknowledgements of the voters. Since protocol 5.
     Remembered(Memory),
 }
 
 impl Record {
-    /// About as many bytes as it takes in a frame.
+    /// Returns its approximate size in a frame.
     fn weight_bytes(&self) -> usize {
         match self {
             Record::Entry(entry) => entry.bytes(),
@@ -75,16 +73,16 @@ impl Record {
     }
 }
 
-/// What is known of a log before it is read.
+/// The marker's information about a log, needed to open it.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Past {
-    /// Whether it holds something: it is never taken for new when it has vanished.
+    /// Whether the log has been written to. If so, a missing log is an error, not a new log.
     pub(crate) begun: bool,
-    /// What its frames are sealed with, if any are.
+    /// The seed of its frame checksums, if it is sealed.
     pub(crate) seal: Option<NonZeroU32>,
 }
 
-/// Called when a write is on the disk, or will never be.
+/// Called when a write is durable or has failed.
 pub(crate) type Done = Box<dyn FnOnce(io::Result<()>) + Send>;
 
 struct Write {
@@ -92,7 +90,7 @@ struct Write {
     done: Done,
 }
 
-/// The sizes of the log's files.
+/// Options of the write-ahead log.
 #[derive(Clone, Copy, Debug)]
 pub struct WalOptions {
     /// Bytes of a segment.
@@ -107,25 +105,25 @@ impl Default for WalOptions {
     }
 }
 
-/// The log of one node: records that are part of it at once, and durable some time later.
+/// A node's log. Records are visible at once, and durable later.
 pub(crate) trait Journal: Send + Sync {
-    /// What the log says now, whether or not it is on the disk yet.
+    /// Returns the log's current content, including records that are not durable yet.
     fn index(&self) -> RwLockReadGuard<'_, Index>;
 
     /// Makes `records` part of the log at once, and durable before `done` is called. Queued writes
     /// are bounded by openraft's own channels.
     fn write(&self, records: Vec<Record>, done: Done);
 
-    /// Makes `record` part of the log with the next write. A later one of its kind replaces it.
+    /// Defers `record` until the next write. A later record of the same kind replaces it.
     fn write_lazily(&self, record: Record);
 
-    /// Seals what is written from now on. Programs before protocol 5 cannot read it.
+    /// Seals all frames from now on. Releases before protocol 5 cannot read them.
     fn seal(&self, seal: NonZeroU32);
 
-    /// The slowest sync since this was asked last, milliseconds.
+    /// Returns the duration of the slowest sync since the last call, ms.
     fn slowest_sync_ms(&self) -> u32;
 
-    /// Lets what waits be written, and ends. Blocks.
+    /// Finishes the queued writes and closes the log. Blocks.
     fn close(&self);
 }
 
@@ -138,7 +136,7 @@ impl dyn Journal + '_ {
     }
 }
 
-/// What the next write takes along, one record of each kind.
+/// Records deferred until the next write, at most one of each kind.
 #[derive(Default)]
 pub(crate) struct Lazy(Mutex<Vec<Record>>);
 
@@ -158,17 +156,16 @@ impl Lazy {
 /// The log of one node, in files.
 pub(crate) struct Wal {
     index: Arc<RwLock<Index>>,
-    /// What the next write takes along.
     lazy: Lazy,
     queue: Mutex<Option<mpsc::Sender<Write>>>,
     writer: Mutex<Option<std::thread::JoinHandle<()>>>,
     slowest_ms: Arc<AtomicU32>,
-    /// Zero for none.
+    /// 0: not sealed.
     seal: Arc<AtomicU32>,
 }
 
 impl Wal {
-    /// Opens the log in `directory`, which is made if it does not exist.
+    /// Opens the log in `directory`, which is created if it does not exist.
     pub(crate) fn open(
         directory: &Path,
         options: WalOptions,
@@ -204,9 +201,9 @@ impl Journal for Wal {
     }
 
     fn write(&self, mut records: Vec<Record>, done: Done) {
-        // Held until the records are in the queue: index and file have them in one order.
+        // Hold the lock until the records are queued, so that index and file have the same order.
         let queue = lock(&self.queue);
-        // Behind the records: what was committed must not come before the entries it speaks of.
+        // Deferred records go last: a commit index must not precede the entries that it covers.
         records.extend(self.lazy.take());
         {
             let mut index = self.index.write().unwrap_or_else(PoisonError::into_inner);
@@ -237,7 +234,7 @@ impl Journal for Wal {
     fn close(&self) {
         drop(lock(&self.queue).take());
         if let Some(writer) = lock(&self.writer).take() {
-            // A writer that panicked has told its callers already.
+            // If the writer panicked, its callers have already got errors.
             let _ = writer.join();
         }
     }

@@ -1,6 +1,6 @@
-//! What nodes remember of each other. A node whose directory was put back to an older copy has forgotten what it
-//! acknowledged, and others have counted on that: they tell it, and it stops. Why that suffices, and where it does not:
-//! docs/adr/0024-a-node-that-has-forgotten.md.
+//! Detects a node whose data directory was replaced by an older copy. It has lost votes or entries that it acknowledged
+//! and that quorums relied on. Its peers track acknowledgements and report the loss, and the node stops. Why that
+//! suffices, and where it does not: docs/adr/0024-a-node-that-has-forgotten.md.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -20,8 +20,8 @@ use crate::{
     wal::Journal,
 };
 
-/// How far a node has got: whom it has promised itself to, and the end of its log under that promise. What it has
-/// acknowledged never goes back: a later promise may cut the log, the same one only lets it grow.
+/// A node's progress: its vote and its last log id, compared in that order. Acknowledged progress never decreases: the
+/// log may be truncated under a later vote, but under the same vote it only grows.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Standing {
@@ -35,13 +35,13 @@ impl Standing {
         Standing { term: ballot.term, leader: ballot.node, last }
     }
 
-    /// Whether it is under the promise to this leader.
+    /// Whether the vote is for `leader` in `term`.
     pub(crate) fn is_of(&self, term: u64, leader: NodeId) -> bool {
         (self.term, self.leader) == (term, leader)
     }
 }
 
-/// How far a node had got when it last acknowledged something, and which of its processes did.
+/// A node's last acknowledged progress, and the id of the process that acknowledged it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Seen {
@@ -49,43 +49,44 @@ pub(crate) struct Seen {
     pub(crate) standing: Standing,
 }
 
-/// What is remembered, by node.
+/// The last known acknowledgement of each node.
 pub(crate) type Memory = BTreeMap<NodeId, Seen>;
 
-/// What a node says with each request of Raft.
+/// Metadata sent with each Raft request, to detect lost data on either side.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Greeting {
-    /// The sender's process.
+    /// The id of the sender's process.
     run: u64,
-    /// How far the sender had got when this process began.
+    /// The sender's progress when that process started.
     began: Standing,
-    /// What the sender remembers of the receiver.
+    /// The last acknowledgement that the sender knows from the receiver.
     remembered: Option<Seen>,
 }
 
-/// Who has forgotten something.
+/// The side of a request that has lost acknowledged data.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Forgot {
     Sender,
     Receiver,
 }
 
-/// What one node knows of all, itself included.
+/// Tracks the acknowledgements of all nodes, including this one.
 pub(crate) struct Witness {
-    /// Of this process.
+    /// The random id of this process.
     pub(crate) run: u64,
     began: Standing,
     log: Arc<dyn Journal>,
     views: watch::Receiver<Arc<View>>,
     memory: Mutex<Memory>,
-    /// Becomes true when somebody remembers more of this node than it does itself.
+    /// Becomes true when a peer knows an acknowledgement by this node that is beyond its progress.
     pub(crate) forgot: watch::Sender<bool>,
-    /// Whether others have still to say that nothing is missing.
+    /// Whether peers still have to confirm that this copied directory is complete.
     unproven: AtomicBool,
 }
 
 impl Witness {
-    /// Begins with what the log and the state say. Where the directory `is_copy`, others have to confirm it first.
+    /// Initialises the tracker from the log and the state. If the directory `is_copy`, the node takes part only after
+    /// peers have confirmed it.
     pub(crate) fn new(
         log: Arc<dyn Journal>,
         views: watch::Receiver<Arc<View>>,
@@ -102,64 +103,66 @@ impl Witness {
             unproven: AtomicBool::new(false),
         };
         witness.began = witness.standing();
-        // Who has promised nothing has nothing to forget.
+        // A node without vote or entries has nothing to lose.
         witness.unproven = AtomicBool::new(is_copy && witness.began != Standing::default());
         witness
     }
 
-    /// How far this node has got.
+    /// Returns this node's current progress.
     pub(crate) fn standing(&self) -> Standing {
         let applied = self.views.borrow().at;
         let index = self.log.index();
         let (term, leader) = index.ballot.map_or((0, 0), |ballot| (ballot.term, ballot.node));
-        // A snapshot may reach further than the log behind it.
+        // An installed snapshot may be ahead of the log.
         Standing { term, leader, last: index.last().max(applied) }
     }
 
-    /// What to say to `node`.
+    /// Returns the metadata for a request to `node`.
     pub(crate) fn greeting(&self, node: NodeId) -> Greeting {
         let remembered = self.memory().get(&node).copied();
         Greeting { run: self.run, began: self.began, remembered }
     }
 
-    /// Whether sender and receiver of a request are who they were.
+    /// Checks that neither the sender of a request nor this node has lost acknowledged data.
     pub(crate) fn meet(&self, node: NodeId, greeting: &Greeting) -> Result<(), Forgot> {
         if let Some(told) = greeting.remembered {
-            // A machine may also go back with its memory, so that a process does not know that it has.
+            // Check acknowledgements of this process too: a machine can be rolled back with its memory, unnoticed by
+            // the process.
             let had = if told.run == self.run { self.standing() } else { self.began };
             if had < told.standing {
                 self.forgot.send_replace(true);
                 return Err(Forgot::Receiver);
             }
         }
-        // What the same process says may have been overtaken by what it has acknowledged since.
+        // Skip acknowledgements of the sender's current process, which are later than its progress at startup.
         let seen = self.memory().get(&node).copied();
         let forgot =
             seen.is_some_and(|seen| seen.run != greeting.run && greeting.began < seen.standing);
         if forgot { Err(Forgot::Sender) } else { Ok(()) }
     }
 
-    /// Takes note of what a process of `node` has acknowledged. One that does not say which it is has an older program.
+    /// Records an acknowledgement by the process `run` of `node`. Ignored without `run`, which older releases do not
+    /// send.
     pub(crate) fn saw(&self, node: NodeId, run: Option<u64>, standing: Standing) {
         if let Some(run) = run {
             note(&mut self.memory(), node, Seen { run, standing });
         }
     }
 
-    /// Takes note of what another remembers.
+    /// Merges the acknowledgements that a peer knows.
     pub(crate) fn learn(&self, told: Memory) {
         let mut memory = self.memory();
         told.into_iter().for_each(|(node, seen)| note(&mut memory, node, seen));
     }
 
-    /// What is remembered of `voters`; the rest counts for nothing.
+    /// Returns the known acknowledgements of `voters`. Those of other nodes count towards no quorum.
     pub(crate) fn memory_of(&self, voters: &BTreeSet<NodeId>) -> Memory {
         let mut memory = self.memory().clone();
         memory.retain(|node, _| voters.contains(node));
         memory
     }
 
-    /// Whether this node may vote, and acknowledge anything.
+    /// Checks that this node may vote and acknowledge entries.
     pub(crate) fn takes_part(&self) -> Result<(), &'static str> {
         if *self.forgot.borrow() {
             return Err("the node has forgotten what it acknowledged");
@@ -176,7 +179,7 @@ impl Witness {
         self.unproven.load(Ordering::SeqCst)
     }
 
-    /// Others have said that nothing is missing.
+    /// Records that peers have confirmed the copied directory as complete.
     pub(crate) fn prove(&self) {
         self.unproven.store(false, Ordering::SeqCst);
     }
@@ -203,9 +206,9 @@ mod tests {
         Standing::new(ballot, index.map(|index| Position { term, node: 2, index }))
     }
 
-    /// A node that began at (5, 10), and what others remember of it.
+    /// The node starts at term 5, index 10. The table lists acknowledgements that peers know from it.
     #[tokio::test]
-    async fn who_has_forgotten_is_told() {
+    async fn node_that_lost_acknowledged_data_is_detected() {
         let directory = tempfile::tempdir().unwrap();
         let log = Wal::open(directory.path(), WalOptions::default(), Past::default()).unwrap();
         let at = Position { term: 5, node: 2, index: 10 };
@@ -219,16 +222,16 @@ mod tests {
             (other, standing(4, Some(99)), true),
             (other, standing(5, None), true),
             (other, standing(5, Some(10)), true),
-            // It was in a log that a later leader may have cut, had this node promised itself to one.
+            // Only a later leader could have truncated entry 11, and this node has no later vote.
             (other, standing(5, Some(11)), false),
             (other, standing(6, None), false),
-            // This very process said so, and its machine went back.
+            // Acknowledged by this same process, whose machine may have been rolled back.
             (witness.run, standing(5, Some(10)), true),
             (witness.run, standing(5, Some(11)), false),
         ];
         for (run, standing, is_well) in table {
             let seen = Seen { run, standing };
-            // Told by another, and as the other would see it.
+            // Check with this node as the receiver, then as the sender.
             let greeting = Greeting { run: 7, began: standing, remembered: Some(seen) };
             let expected = if is_well { Ok(()) } else { Err(Forgot::Receiver) };
             assert_eq!(witness.meet(3, &greeting), expected, "{seen:?}");

@@ -1,31 +1,31 @@
-//! When the copy is written.
+//! Decides when the copy is written.
 
 use std::time::{Duration, Instant};
 
-/// So many entries wait for nothing.
+/// This many pending entries are written without waiting for more.
 const ENTRIES_TOGETHER: u64 = 16_384;
-/// Fewer wait for others in any case.
+/// Smallest batch that is written early to save its events, unless it is half of the ring buffer.
 const ENTRIES_TOGETHER_MIN: u64 = 512;
-/// For so many times the processor time of its work the thread rests: it has a tenth of one processor at most, also
-/// where another one would be free. What processors do beside each other slows each of them.
+/// After a write, the thread pauses for this multiple of the CPU time used. That limits it to 10% of a core even if
+/// another core is idle, because busy cores slow each other down.
 const REST: u32 = 9;
 
-/// When a thread last worked, and when it may again.
+/// Rate limit for the writer thread.
 pub(super) struct Pace {
-    /// How long a few entries wait for others at most.
+    /// Longest wait for a small batch to grow.
     wait: Duration,
     worked_at: Instant,
     rests_until: Instant,
 }
 
-/// What is not in the copy.
+/// The entries that are not in the copy yet.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Waiting {
-    /// So many entries.
+    /// Their number.
     pub(super) entries: u64,
-    /// The events of so many of the newest entries are known.
+    /// Number of most recent entries whose events are still in the ring buffer.
     pub(super) known: u64,
-    /// Whether events of older ones are forgotten.
+    /// Whether the ring buffer has dropped older events.
     pub(super) forgotten: bool,
 }
 
@@ -46,7 +46,7 @@ impl Pace {
         due && now >= self.rests_until
     }
 
-    /// Works, and is to rest then.
+    /// Runs `work` and computes the pause that follows it.
     pub(super) fn work<T>(&mut self, work: impl FnOnce() -> T) -> T {
         let before = processor_time();
         let done = work();
@@ -57,9 +57,8 @@ impl Pace {
 }
 
 impl Waiting {
-    /// Whether it is to be written now: many entries wait, or so many of those whose events are known that these may be
-    /// gone soon, where older ones are forgotten already. When they are gone everything is written anew, and that
-    /// waits: the machine has no time for it just now.
+    /// Whether to write now: many entries are pending, or the ring buffer is full and may soon drop their events. Once
+    /// it has dropped them, the whole copy must be rewritten. That is not urgent, as the machine is evidently busy.
     fn is_urgent(self) -> bool {
         let Waiting { entries, known, forgotten } = self;
         let soon_gone =
@@ -68,7 +67,7 @@ impl Waiting {
     }
 }
 
-/// Of this thread.
+/// CPU time used by this thread.
 fn processor_time() -> Duration {
     let spent = rustix::time::clock_gettime(rustix::time::ClockId::ThreadCPUTime);
     spent.try_into().unwrap_or_default()
@@ -79,20 +78,20 @@ mod tests {
     use super::*;
 
     #[test]
-    fn entries_wait_for_others_but_not_until_their_events_are_gone() {
+    fn entries_are_batched_until_their_events_are_at_risk() {
         let many = ENTRIES_TOGETHER;
         for (entries, known, forgotten, urgent) in [
-            // A young cluster: nothing is in danger.
+            // A new cluster: the ring buffer has dropped nothing.
             (0, 0, false, false),
             (600, 600, false, false),
             (many, many, false, true),
             (600, 2_500, true, false),
             (600, 2_400, true, true),
             (500, 2_000, true, false),
-            // Events of many rows: there are few of them.
+            // Large events: the ring buffer holds few of them.
             (49, 100, true, false),
             (50, 100, true, true),
-            // They are gone.
+            // Events of pending entries were dropped already.
             (101, 100, true, false),
             (many, many - 1, true, false),
         ] {
@@ -102,7 +101,7 @@ mod tests {
     }
 
     #[test]
-    fn who_worked_rests_for_nine_times_as_long() {
+    fn writer_pauses_for_nine_times_its_cpu_time() {
         let mut pace = Pace::new(Duration::ZERO);
         let waiting = Waiting { entries: 0, known: 0, forgotten: false };
         assert!(pace.is_due(waiting));
@@ -110,13 +109,13 @@ mod tests {
             let begun = processor_time();
             while processor_time() < begun + Duration::from_millis(10) {}
         });
-        // The machine may stand still for longer than that: nothing here is asked by its clock.
+        // Use fixed instants, not the clock: the machine may stall for longer than the pause.
         for now in [pace.worked_at, pace.rests_until - Duration::from_millis(1)] {
             assert!(!pace.is_due_at(now, waiting));
         }
         assert!(pace.is_due_at(pace.rests_until, waiting));
         assert!(pace.rests_until - pace.worked_at >= Duration::from_millis(90));
-        // Sleep is no work.
+        // Sleeping uses no CPU time.
         pace.work(|| std::thread::sleep(Duration::from_millis(50)));
         assert!(pace.rests_until - pace.worked_at < Duration::from_millis(90));
     }

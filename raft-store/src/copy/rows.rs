@@ -3,15 +3,15 @@
 use domain::{Revision, codec, event::RowKey, id::Digest};
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 
-/// What a row is.
+/// The key of a row in sled.
 pub(super) enum Key {
     /// The one summary.
     Summary,
     /// A row of the state.
     Row(RowKey),
-    /// Remembered requests that follow each other: the first one's log index.
+    /// Consecutive completed requests, by the log index of the first.
     Requests(u64),
-    /// Events that follow each other: the first one's revision, and how many they are.
+    /// Consecutive events: the revision of the first, and their number.
     Events(Revision, u32),
 }
 
@@ -32,20 +32,20 @@ impl Key {
         }
     }
 
-    /// The first request of a key's bytes.
+    /// Parses the first log index from an encoded `Requests` key.
     pub(super) fn first_request(bytes: &[u8]) -> Option<u64> {
         let index = bytes.strip_prefix(Key::REQUESTS)?.first_chunk::<8>()?;
         Some(u64::from_be_bytes(*index))
     }
 
-    /// How many events a key's bytes speak of.
+    /// Parses the number of events from an encoded `Events` key.
     pub(super) fn event_count(bytes: &[u8]) -> Option<u32> {
         let count = bytes.strip_prefix(Key::EVENTS)?.last_chunk::<4>()?;
         Some(u32::from_be_bytes(*count))
     }
 }
 
-/// The encoded value behind its checksum.
+/// Encodes a value and prefixes its checksum.
 pub(super) fn seal<T: Serialize>(key: &Key, value: &T) -> Vec<u8> {
     let encoded = codec::encode(value);
     [&checksum(&key.bytes(), &encoded), encoded.as_slice()].concat()
@@ -67,12 +67,12 @@ fn checked<'a>(key: &[u8], sealed: &'a [u8]) -> Result<&'a [u8], String> {
     Ok(value)
 }
 
-/// The same for values that are much alike and are seldom read: compressed.
+/// Like `seal`, with compression. For repetitive values that are rarely read.
 pub(super) struct Packer(zstd::bulk::Compressor<'static>);
 
 impl Packer {
     pub(super) fn new() -> Packer {
-        // Both fail only without memory.
+        // Creating a compressor and compressing fail only when out of memory.
         Packer(zstd::bulk::Compressor::new(PACKED_LEVEL).expect("a compressor can be made"))
     }
 
@@ -83,7 +83,7 @@ impl Packer {
     }
 }
 
-/// The fastest.
+/// zstd level, chosen for speed.
 const PACKED_LEVEL: i32 = 1;
 
 pub(super) fn unseal_packed<T: DeserializeOwned>(key: &[u8], sealed: &[u8]) -> Result<T, String> {
@@ -99,7 +99,7 @@ fn checksum(key: &[u8], encoded: &[u8]) -> [u8; 4] {
     hasher.finalize().to_le_bytes()
 }
 
-/// A hash of a set of rows that is kept up to date row by row: the exclusive or of their digests.
+/// An incremental hash of a set of rows: the XOR of their digests.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Fingerprint(Digest);
 

@@ -1,4 +1,4 @@
-//! The thread that keeps the copy.
+//! The thread that writes the copy.
 
 use std::{
     collections::BTreeMap,
@@ -18,34 +18,33 @@ use super::{
 use crate::{environment, metrics, snapshot::Header, view::View};
 use rows::{Fingerprint, Key, Packer};
 
-/// Time between two looks at what is new.
+/// Interval between checks for new entries.
 const PAUSE: Duration = Duration::from_millis(250);
-/// How long a few entries wait for others to share a batch with: what a batch costs hardly depends on how much is
-/// in it.
+/// Longest wait for a small batch to grow. The cost of a batch hardly depends on its size.
 pub(crate) const WAIT: Duration = Duration::from_secs(60);
-/// Requests of one row. sled is slow with many small rows; sixteen of them make a leaf, and a leaf above 128 KiB
-/// becomes a file that it does not sync.
+/// Requests per row. sled is slow with many small rows. But 16 rows form a leaf, and sled stores a leaf above 128 KiB
+/// in a separate file that it does not sync.
 const REQUESTS_TOGETHER: usize = 16;
-/// What the events of one row take, for the same reason.
+/// Largest compressed size of a row of events, for the same reason.
 const EVENTS_TOGETHER_BYTES: usize = 7 << 10;
-/// What they may weigh in memory: they are much alike, and are compressed.
+/// Largest in-memory size of the events in a row. They are repetitive and compress well.
 const EVENTS_WEIGH_BYTES: usize = 48 << 10;
-/// Bytes of one batch when everything is written anew.
+/// Batch size for a full rewrite.
 const BATCH_BYTES: usize = 1 << 20;
-/// Events kept beyond the ring, as history.
+/// Events kept as history beyond the ring buffer.
 const HISTORY_EVENTS: u32 = 200_000;
-/// Entries between two looks at how long the history is.
+/// Log entries between two trims of the history.
 const TRIM_EVERY: u64 = 1_000;
 
-/// The thread and how to end it.
+/// Handle of the writer thread.
 pub(crate) struct Copier {
     stop: mpsc::Sender<()>,
     ended: Mutex<mpsc::Receiver<()>>,
 }
 
 impl Copier {
-    /// Starts keeping the copy in `directory`; `written` is the view it holds, if it holds one. A few entries wait
-    /// for others, `wait` at most.
+    /// Starts updating the copy in `directory`. `written` is the view that it already holds, if any. `wait` is the
+    /// longest wait for a small batch to grow.
     pub(crate) fn start(
         directory: PathBuf,
         views: watch::Receiver<Arc<View>>,
@@ -62,8 +61,8 @@ impl Copier {
         Ok(Copier { stop, ended: Mutex::new(ended) })
     }
 
-    /// Asks the thread to write what is new and end, and waits for it, but not for long: sled can
-    /// hang when the disk is full, and nothing depends on the copy.
+    /// Asks the thread to write pending entries and exit. Waits 2 s at most: sled can hang when the disk is full, and
+    /// nothing depends on the copy.
     pub(crate) fn stop(&self) {
         const PATIENCE: Duration = Duration::from_secs(2);
         let _ = self.stop.send(());
@@ -73,8 +72,8 @@ impl Copier {
     }
 }
 
-/// Keeps the copy until told to stop. After trouble it is made again: at once the first time, for
-/// what lies there may just be damaged, and later and later when that does not help.
+/// Updates the copy until stopped, and rebuilds it after an error. The first rebuild is immediate, since the files may
+/// just be damaged. Later ones back off exponentially.
 fn keep(
     directory: &Path,
     mut views: watch::Receiver<Arc<View>>,
@@ -91,7 +90,7 @@ fn keep(
             return;
         }
         retry = (retry * 2).clamp(Duration::from_secs(1), RETRY_MAX);
-        // Its content is of no use any more; nothing else lies in the directory.
+        // The directory contains only the unusable copy.
         let _ = std::fs::remove_dir_all(directory);
     }
 }
@@ -107,7 +106,7 @@ fn follow(
     let mut copy = Copy { db, fingerprint: Fingerprint::default(), written: None };
     let resumed = written.map_or(Ok(()), |written| copy.resume(written));
     let ended = resumed.and_then(|()| copy.follow(views, wait, stopped));
-    // sled syncs once more, and panics when it cannot.
+    // sled syncs on drop, and panics if that fails.
     guarded(|| {
         drop(copy);
         ended
@@ -121,7 +120,7 @@ struct Copy {
 }
 
 impl Copy {
-    /// Goes on from a copy that was just loaded.
+    /// Resumes from a copy that was just loaded.
     fn resume(&mut self, written: Arc<View>) -> Result<(), CopyError> {
         let summary = guarded(|| Ok(self.db.get(Key::Summary.bytes())?))?;
         let summary = summary.ok_or(CopyError::Absent)?;
@@ -173,8 +172,8 @@ impl Copy {
         if before.at == view.at {
             return Ok(());
         }
-        // After a snapshot was installed, or after a long pause, events are missing. What a recovery changed
-        // is no event.
+        // An incremental update needs all events. Some are missing after a snapshot was installed or after a long
+        // pause, and a recovery changes rows without events.
         let since = before.revision();
         let same = since.epoch() == view.revision().epoch();
         let events: Option<Vec<Arc<Event>>> = (same && since <= view.revision())
@@ -188,7 +187,7 @@ impl Copy {
         Ok(())
     }
 
-    /// Writes what `events` changed.
+    /// Writes `events` and the rows that they changed.
     fn write_events(&mut self, view: Arc<View>, events: &[Arc<Event>]) -> Result<(), CopyError> {
         let mut last: BTreeMap<Vec<u8>, Option<Vec<u8>>> = BTreeMap::new();
         let mut batch = sled::Batch::default();
@@ -224,11 +223,11 @@ impl Copy {
         let (floor, upto) = (view.state.events.floor(), view.state.index);
         let before = self.written_index();
         self.finish(view, batch, fingerprint)?;
-        // Counting is a scan: once in a while is enough.
+        // Trimming scans the history, so do it only occasionally.
         if before / TRIM_EVERY < upto / TRIM_EVERY { self.trim_history(floor) } else { Ok(()) }
     }
 
-    /// The keys of requests all of which are forgotten.
+    /// Returns the keys of rows that contain only expired requests.
     fn forgotten(&self, floor: u64) -> Result<Vec<Vec<u8>>, CopyError> {
         guarded(|| {
             let mut keys: Vec<Vec<u8>> = Vec::new();
@@ -238,7 +237,7 @@ impl Copy {
                 if Key::first_request(&key).is_none_or(|first| first > floor + 1) {
                     break;
                 }
-                // What comes after it begins early enough: all in it is forgotten.
+                // This row starts at or before `floor + 1`, so the previous row has expired entirely.
                 keys.extend(last.replace(key.to_vec()));
             }
             Ok(keys)
@@ -249,7 +248,7 @@ impl Copy {
         self.written.as_ref().map_or(0, |before| before.state.index)
     }
 
-    /// Writes everything anew. The summary goes first and comes last: in between there is no copy.
+    /// Rewrites the whole copy. The summary is removed first and written last, so a partial copy counts as missing.
     fn write_all(&mut self, view: Arc<View>) -> Result<(), CopyError> {
         self.written = None;
         guarded(|| {
@@ -283,7 +282,7 @@ impl Copy {
         self.finish(view.clone(), batch, fingerprint)
     }
 
-    /// Writes the last batch and, in it, the summary.
+    /// Writes the last batch together with the summary.
     fn finish(
         &mut self,
         view: Arc<View>,
@@ -307,7 +306,7 @@ impl Copy {
         Ok(())
     }
 
-    /// Drops the oldest history, never what the ring holds.
+    /// Drops the oldest history, but no event that is still in the ring buffer.
     fn trim_history(&mut self, ring_floor: Revision) -> Result<(), CopyError> {
         guarded(|| {
             let old = self.db.range(Key::EVENTS.to_vec()..ring_begin(&self.db, ring_floor)?);
@@ -325,15 +324,15 @@ impl Copy {
     }
 }
 
-/// Frees the pages that sled has replaced. Else other threads would: whoever notes how long something took frees some,
-/// since histograms and sled have one place (crossbeam's) for what is to be freed later.
+/// Frees the pages that sled has replaced. Histograms and sled share crossbeam's garbage collector, so otherwise any
+/// thread that records a duration would do this work.
 fn clear_away() {
-    /// What is thrown away is free two epochs later. Each turn moves on by one at most, and frees 500 pages.
+    /// Garbage can be freed two epochs later. Each flush advances one epoch at most, and frees 500 pages.
     const TURNS: usize = 64;
     (0..TURNS).for_each(|_| crossbeam_epoch::pin().flush());
 }
 
-/// The rows of events that follow each other.
+/// Packs consecutive events into rows.
 fn event_rows(events: &[Arc<Event>]) -> impl Iterator<Item = (Vec<u8>, Vec<u8>)> {
     let (mut rest, mut packer) = (events, Packer::new());
     let mut most = EVENTS_WEIGH_BYTES;
@@ -349,7 +348,7 @@ fn event_rows(events: &[Arc<Event>]) -> impl Iterator<Item = (Vec<u8>, Vec<u8>)>
             let key = Key::Events(row.first()?.revision, u32::try_from(count).ok()?);
             let value = packer.seal(&key, &row);
             if value.len() > EVENTS_TOGETHER_BYTES && count > 1 {
-                // They are less alike than others.
+                // These events compress poorly: try fewer.
                 most /= 2;
                 continue;
             }
@@ -359,7 +358,7 @@ fn event_rows(events: &[Arc<Event>]) -> impl Iterator<Item = (Vec<u8>, Vec<u8>)>
     })
 }
 
-/// The rows of remembered requests that follow each other.
+/// Packs consecutive completed requests into rows.
 fn request_rows(
     mut requests: impl Iterator<Item = Remembered>,
 ) -> impl Iterator<Item = (Vec<u8>, Vec<u8>)> {

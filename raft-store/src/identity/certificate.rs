@@ -1,31 +1,31 @@
-//! What certificates say, and requests for them.
+//! Reads certificates and signing requests.
 
 use domain::id::{ClusterId, Digest, NodeId};
 use rcgen::{CertificateSigningRequestParams, PublicKeyData};
 
 use super::{IdentityError, certificate, read};
 
-/// The SHA-256 of an authority's certificate, which join tokens pin.
+/// Returns the SHA-256 of a CA certificate, which join tokens pin.
 ///
 /// # Errors
-/// When the text is no certificate.
+/// If the PEM is not a certificate.
 pub fn pin(certificate_pem: &str) -> Result<Digest, IdentityError> {
     Ok(Digest::sha256(&certificate(certificate_pem)?))
 }
 
-/// The SHA-256 of the public key of a signing request.
+/// Returns the SHA-256 of the public key of a signing request.
 ///
 /// # Errors
-/// When the text is no signing request.
+/// If the PEM is not a signing request.
 pub fn request_key_digest(request_pem: &str) -> Result<Digest, IdentityError> {
     let request = CertificateSigningRequestParams::from_pem(request_pem)?;
     Ok(Digest::sha256(&request.public_key.subject_public_key_info()))
 }
 
-/// The node of `cluster` that a verified certificate is for.
+/// Returns the node id in a verified certificate.
 ///
 /// # Errors
-/// When it is for no node of this cluster.
+/// If the certificate does not belong to a node of `cluster`.
 #[expect(clippy::wildcard_enum_match_arm, reason = "the enum is another crate's")]
 pub(crate) fn peer_node(der: &[u8], cluster: ClusterId) -> Result<NodeId, IdentityError> {
     use x509_parser::prelude::GeneralName;
@@ -40,10 +40,10 @@ pub(crate) fn peer_node(der: &[u8], cluster: ClusterId) -> Result<NodeId, Identi
     node.ok_or_else(|| read("the certificate is for no node of this cluster"))
 }
 
-/// The cluster that a node's certificate is of, as the certificate says.
+/// Returns the cluster id in a node's certificate, without verifying the certificate.
 ///
 /// # Errors
-/// When it is no node's.
+/// If it is not a node's certificate.
 pub fn cluster_of(der: &[u8]) -> Result<ClusterId, IdentityError> {
     use x509_parser::prelude::GeneralName;
     let (_, parsed) = x509_parser::parse_x509_certificate(der).map_err(read)?;
@@ -60,7 +60,7 @@ pub fn cluster_of(der: &[u8]) -> Result<ClusterId, IdentityError> {
     Err(read("the certificate is no node's"))
 }
 
-/// A certificate as PEM.
+/// Converts a certificate from DER to PEM.
 #[must_use]
 pub fn to_pem(der: &[u8]) -> String {
     use std::fmt::Write as _;
@@ -73,10 +73,10 @@ pub fn to_pem(der: &[u8]) -> String {
     pem
 }
 
-/// When a certificate begins and ends, Unix seconds.
+/// Returns a certificate's `notBefore` and `notAfter`, Unix seconds.
 ///
 /// # Errors
-/// When the text is no certificate.
+/// If the PEM is not a certificate.
 pub fn validity(certificate_pem: &str) -> Result<(i64, i64), IdentityError> {
     let der = certificate(certificate_pem)?;
     let (_, parsed) = x509_parser::parse_x509_certificate(&der).map_err(read)?;

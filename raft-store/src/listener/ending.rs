@@ -1,4 +1,4 @@
-//! What is told without end, to those who watch, ends when the listener stops: nobody waits for it.
+//! Ends streaming responses, such as watches, when the listener stops, so that shutdown does not wait for them.
 
 use std::{
     pin::Pin,
@@ -10,11 +10,11 @@ use http::{HeaderMap, HeaderValue, Response, header::CONTENT_TYPE};
 use hyper::body::{Body, Frame, SizeHint};
 use tokio::sync::watch;
 
-/// A body that ends when it has nothing more to say at once and the listener stops.
+/// A response body that ends once the listener is stopping and no data is ready.
 pub(super) struct Ending<B> {
     body: B,
     stop: watch::Receiver<bool>,
-    /// Since the body was waited for: most are there at once.
+    /// Created when the body is first pending. Most bodies are ready at once.
     stopped: Option<BoxFuture<'static, ()>>,
     is_grpc: bool,
     has_ended: bool,
@@ -63,7 +63,7 @@ impl<B: Body + Unpin> Body for Ending<B> {
     }
 }
 
-/// Another node answers.
+/// Returns gRPC trailers with `UNAVAILABLE`, so that the client tries another node.
 fn unavailable() -> HeaderMap {
     let code = HeaderValue::from(tonic::Code::Unavailable as i32);
     let message = HeaderValue::from_static("the node is stopping");
@@ -92,7 +92,7 @@ mod tests {
         listener::{Limits, serve},
     };
 
-    /// Says one thing, and never ends.
+    /// A body that yields one frame and then stays pending.
     struct Endless(Option<&'static [u8]>);
 
     impl Body for Endless {
@@ -111,9 +111,9 @@ mod tests {
         Response::builder().header(CONTENT_TYPE, kind).body(Endless(Some(b"hello"))).unwrap()
     }
 
-    /// Who calls by gRPC is told to ask another node; what is there is said first.
+    /// Data that is ready is sent first. A gRPC client then gets `UNAVAILABLE`.
     #[tokio::test]
-    async fn a_watch_ends_with_the_reason() {
+    async fn grpc_stream_ends_with_unavailable_on_stop() {
         for (kind, code) in [("application/grpc", Some("14")), ("text/event-stream", None)] {
             let (stop, stopped) = watch::channel(false);
             let mut body = Ending::of(endless(kind), stopped).into_body();
@@ -128,9 +128,8 @@ mod tests {
         }
     }
 
-    /// Somebody watches, and the listener stops without waiting for it.
     #[tokio::test]
-    async fn what_has_no_end_is_not_waited_for() {
+    async fn listener_stops_without_waiting_for_endless_streams() {
         let authority = Authority::create("test").unwrap();
         let (request, key) = signing_request().unwrap();
         let (cluster, addresses) = (TypedUuid::nil(), vec!["127.0.0.1:1".to_owned()]);

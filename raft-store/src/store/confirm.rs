@@ -1,5 +1,5 @@
-//! A leader makes sure that it still leads, once for all who ask at one time: a majority says that it has promised
-//! itself to nobody else. Why that suffices: docs/adr/0022-a-majority-that-promised-nothing.md.
+//! Confirms leadership for linearizable reads, in one round for all concurrent reads: a majority of the voters confirms
+//! that it has cast no later vote. Why that suffices: docs/adr/0022-a-majority-that-promised-nothing.md.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -28,19 +28,19 @@ use crate::{
     wal::Journal,
 };
 
-/// How long a majority may take. Then it is found out in another way.
+/// Longest wait for a majority. After it, the read falls back to openraft's ReadIndex.
 const PATIENCE: Duration = Duration::from_millis(250);
-/// Between two attempts to reach a node that could not be reached.
+/// Delay before reconnecting to an unreachable peer.
 const REST: Duration = Duration::from_millis(100);
-/// Who waits to ask; more than that have it found out in another way.
+/// Most queued checks. Further reads fall back to ReadIndex.
 const WAITING_MAX: usize = 4_096;
-/// Questions to one node that are on their way. One at a time is asked, and few go unanswered.
+/// Most queued requests per peer. Rounds run one at a time, so few are outstanding.
 const ASKED_MAX: usize = 8;
 
-/// Whom to ask whether this node still leads.
+/// Handle of the task that confirms leadership.
 pub(crate) struct Confirmer(mpsc::Sender<Ask>);
 
-/// Whether a ballot still holds, by sets of voters of each of which a majority is needed, and who wants to know.
+/// A request to check that `ballot` is still the vote of a majority of each voter set.
 struct Ask {
     ballot: Ballot,
     electorates: BTreeSet<BTreeSet<NodeId>>,
@@ -48,7 +48,7 @@ struct Ask {
 }
 
 impl Confirmer {
-    /// One that ends when it is dropped.
+    /// Starts the task, which ends when the handle is dropped.
     pub(crate) fn start(me: NodeId, pool: Arc<Pool>, log: Arc<dyn Journal>) -> Confirmer {
         let (sender, asks) = mpsc::channel(WAITING_MAX);
         let (links, answers, number) = (BTreeMap::new(), SelectAll::new(), 0);
@@ -56,8 +56,8 @@ impl Confirmer {
         Confirmer(sender)
     }
 
-    /// Whether nobody can have been elected after `ballot`, by any of these sets of voters, before this was asked. False
-    /// is no evidence of anything.
+    /// Returns true if none of these voter sets can have elected a leader after `ballot` before this call. False proves
+    /// nothing.
     pub(crate) async fn holds(
         &self,
         ballot: Ballot,
@@ -68,7 +68,7 @@ impl Confirmer {
     }
 }
 
-/// What came from a node.
+/// A peer's response.
 type Answer = (NodeId, Result<Confirmed, Status>);
 
 struct Rounds {
@@ -77,14 +77,14 @@ struct Rounds {
     log: Arc<dyn Journal>,
     links: BTreeMap<NodeId, Link>,
     answers: SelectAll<BoxStream<'static, Answer>>,
-    /// Of the newest question.
+    /// Number of the current round.
     number: u64,
 }
 
-/// The way to a node.
+/// The stream to a peer.
 enum Link {
     Open(mpsc::Sender<Frame>),
-    /// Not before then.
+    /// Failed. Do not reconnect before this time.
     Broken(Instant),
 }
 
@@ -97,7 +97,7 @@ impl Rounds {
                     Some(ask) => ask,
                     None => return,
                 },
-                // What comes too late tells at least which nodes cannot be reached.
+                // Late responses only serve to detect broken streams.
                 Some((node, answer)) = self.answers.next() => {
                     self.note(node, answer.err());
                     continue;
@@ -112,7 +112,7 @@ impl Rounds {
             let asked = self.ask_all(ballot, sets.collect());
             let held = tokio::time::timeout(PATIENCE, asked).await.unwrap_or(false);
             for ask in waiting {
-                // Who asks may have gone.
+                // The caller may have given up.
                 let _ = ask.tell.send(held && ask.ballot == ballot);
             }
         }
@@ -124,7 +124,7 @@ impl Rounds {
             voters.iter().flatten().copied().filter(|node| *node != self.me).collect();
         self.number += 1;
         let question = wire::pack(&Confirm { number: self.number, ballot });
-        // Who votes no more is not asked any more.
+        // Close the streams to nodes that are no longer voters.
         self.links.retain(|node, _| others.contains(node));
         let mut silent = BTreeSet::new();
         for node in others {
@@ -135,7 +135,7 @@ impl Rounds {
         let mut agree: BTreeSet<NodeId> = [self.me].into();
         loop {
             if is_majority(&voters, |node| agree.contains(&node)) {
-                // Its own promise is one of the majority's, and the last that was looked at.
+                // This node counts towards the majority, so check its own vote too, after all the others.
                 return holds(&*self.log, ballot);
             }
             if !is_majority(&voters, |node| !silent.contains(&node)) {
@@ -156,7 +156,7 @@ impl Rounds {
         }
     }
 
-    /// Sends a question to a node; whether there is a way to it.
+    /// Sends a request to a peer. Returns false if it cannot be sent.
     fn ask(&mut self, node: NodeId, question: Frame) -> bool {
         if let Some(Link::Broken(until)) = self.links.get(&node)
             && Instant::now() < *until
@@ -164,7 +164,7 @@ impl Rounds {
             return false;
         }
         if let Some(Link::Open(questions)) = self.links.get(&node) {
-            // One that has not answered so many does not answer this one either.
+            // If the queue is full, the peer would not respond to this request either.
             return questions.try_send(question).is_ok();
         }
         let Some(address) = self.pool.address(node) else { return false };
@@ -175,7 +175,7 @@ impl Rounds {
         true
     }
 
-    /// Takes note of a way that broke.
+    /// Marks a peer's stream as broken, if there is an error.
     fn note(&mut self, node: NodeId, broken: Option<Status>) {
         if let Some(status) = broken {
             self.pool.heed(&status);
@@ -184,7 +184,7 @@ impl Rounds {
     }
 }
 
-/// What a node answers to what it is asked, from when it is reached on. It ends with why it broke.
+/// Opens a stream to a peer and returns its responses. The last item is always an error.
 fn answers(
     pool: &Pool,
     node: NodeId,
@@ -201,7 +201,7 @@ fn answers(
     until_broken(answers.chain(ended)).map(move |answer| (node, answer)).boxed()
 }
 
-/// What comes up to the first that says that no more comes.
+/// Ends a stream after its first error, which is included.
 fn until_broken(
     answers: impl Stream<Item = Result<Confirmed, Status>> + Send,
 ) -> impl Stream<Item = Result<Confirmed, Status>> + Send {
@@ -211,14 +211,14 @@ fn until_broken(
     })
 }
 
-/// Whether a node has promised itself to nobody after `ballot`. What it promises is in its log before anybody hears
-/// of it.
+/// Whether this node's vote is still for the term and candidate of `ballot`. A new vote is in the log before any peer
+/// learns of it.
 pub(crate) fn holds(log: &dyn Journal, ballot: Ballot) -> bool {
     let promised = log.index().ballot;
     promised.is_some_and(|it| (it.term, it.node) == (ballot.term, ballot.node))
 }
 
-/// Whether those who `count` are a majority of each set.
+/// Whether the nodes for which `count` is true are a majority of each set.
 fn is_majority(sets: &BTreeSet<BTreeSet<NodeId>>, count: impl Fn(NodeId) -> bool) -> bool {
     let majority = |set: &BTreeSet<NodeId>| {
         let counted = set.iter().filter(|node| count(**node)).count();
@@ -237,15 +237,15 @@ mod tests {
         wal::{Journal, Past, Record, Wal, WalOptions},
     };
 
-    /// Whoever has promised itself says so from then on, whether or not that is on its disk yet.
+    /// A new vote counts even before it is on disk.
     #[tokio::test]
-    async fn a_promise_to_another_counts_at_once() {
+    async fn vote_for_another_candidate_counts_at_once() {
         let directory = tempfile::tempdir().unwrap();
         let log = Wal::open(directory.path(), WalOptions::default(), Past::default()).unwrap();
         let ballot = |term, node, committed| Ballot { term, node, committed };
         let leads = ballot(3, 2, true);
         assert!(!holds(&log, leads));
-        // What is promised after that, and whether the leader's ballot still holds then.
+        // Successive votes, and whether the leader's ballot holds after each.
         let steps = [
             (ballot(3, 2, false), true),
             (leads, true),
@@ -266,7 +266,7 @@ mod tests {
         let sets = |all: &[&[u64]]| -> BTreeSet<_> {
             all.iter().map(|set| set.iter().copied().collect()).collect()
         };
-        // The sets, who agrees, and whether that is enough.
+        // The voter sets, the nodes that agree, and whether they are a quorum.
         type Row<'a> = (&'a [&'a [u64]], &'a [u64], bool);
         let table: &[Row] = &[
             (&[], &[1], false),

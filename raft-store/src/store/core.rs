@@ -1,4 +1,4 @@
-//! What the store and its listeners share, and what this node knows of the leader.
+//! State shared by the store and its listeners, including what this node knows about the leader.
 
 use std::{
     path::PathBuf,
@@ -31,7 +31,7 @@ use crate::{
 
 type Raft = openraft::Raft<TypeConfig, StateMachine>;
 
-/// What the listener reads from and writes to.
+/// The directories that the peer listener uses.
 pub(crate) struct Folders {
     pub(crate) root: PathBuf,
     pub(crate) snapshots: PathBuf,
@@ -39,7 +39,7 @@ pub(crate) struct Folders {
     pub(crate) shared: PathBuf,
 }
 
-/// What the store and its listeners share.
+/// State shared by the store and its listeners.
 pub(crate) struct Core {
     pub(crate) me: Me,
     pub(crate) raft: Raft,
@@ -52,9 +52,9 @@ pub(crate) struct Core {
     pub(crate) log: Arc<dyn Journal>,
     pub(super) confirmer: Confirmer,
     pub(super) checks: LeaderChecks,
-    /// When a leader was heard of last, milliseconds since the machine booted.
+    /// Time of the last message from a leader, ms since boot.
     heard_ms: AtomicU64,
-    /// Who takes the connections that other nodes open for drivers.
+    /// Receives the connections that peers open to this node's drivers.
     pub(crate) connections: OnceLock<mpsc::Sender<DuplexStream>>,
     pub(super) proposals: Proposals,
     pub(super) clock: LeaseClock,
@@ -93,32 +93,32 @@ impl Core {
         }
     }
 
-    /// The term in which this node leads, if it does.
+    /// Returns the current term if this node is the leader.
     pub(super) fn leading_term(&self) -> Option<u64> {
         let metrics = self.raft.metrics();
         let metrics = metrics.borrow_watched();
         (metrics.state == openraft::ServerState::Leader).then_some(metrics.current_term)
     }
 
-    /// Notes that a leader has spoken.
+    /// Records a message from a leader.
     pub(crate) fn hear_leader(&self) {
         self.heard_ms.store(self.since_boot_ms(), Ordering::Relaxed);
     }
 
-    /// Whether the leader was heard of lately. Raft goes on naming one that is gone until another is elected.
+    /// Whether a leader has been in contact recently. Raft keeps reporting a lost leader until another is elected.
     pub(super) fn hears_leader(&self) -> bool {
         self.leader_silence() < Duration::from_millis(self.silence_ms())
     }
 
-    /// How long ago a leader has spoken.
+    /// Returns the time since the last message from a leader.
     pub(super) fn leader_silence(&self) -> Duration {
         let heard_ms = self.heard_ms.load(Ordering::Relaxed);
         Duration::from_millis(self.since_boot_ms().saturating_sub(heard_ms))
     }
 
-    /// After so much silence a node counts as gone.
+    /// Returns the time without contact after which a node counts as unreachable, ms.
     pub(super) fn silence_ms(&self) -> u64 {
-        /// Longest times until an election, of which a busy leader may miss some.
+        /// In multiples of the longest election timeout. A busy leader may miss a few.
         const ELECTIONS: u64 = 8;
         ELECTIONS * self.timing.election_ms_max
     }
@@ -137,8 +137,8 @@ impl Core {
     }
 
     pub(crate) async fn stopped(&self) -> StoreError {
-        // They change seldom, and end with it. The others change with every entry: who waited for them would be
-        // woken each time.
+        // Server metrics change rarely, and their channel closes when Raft stops. The full metrics would wake this task
+        // at every entry.
         let mut seldom = self.raft.server_metrics();
         while seldom.changed().await.is_ok() {}
         if *self.pool.witness.forgot.borrow() {

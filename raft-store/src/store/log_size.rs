@@ -1,5 +1,5 @@
-//! Lets a log go whose entries are large: Raft counts them, and all that it lets a log hold may be more than a node has
-//! memory for.
+//! Purges the log by size. openraft limits only the number of entries, so large entries could exhaust the node's
+//! memory.
 
 use std::{sync::Arc, time::Duration};
 
@@ -9,13 +9,12 @@ use tokio::sync::watch;
 use super::Core;
 use crate::environment::until_turn;
 
-/// Once in this time.
 const INTERVAL: Duration = Duration::from_secs(1);
 
-/// Looks at the log until the node stops.
+/// Checks the log's size periodically until the node stops.
 pub(super) async fn watch(core: Arc<Core>, mut stopped: watch::Receiver<bool>) {
-    // The newest entry that is to go. Another is chosen when it has gone: who is still sent it may otherwise never get
-    // as far.
+    // The index to purge up to. It stays fixed until that purge is done: a purge waits for replication in progress,
+    // which might never reach a moving target.
     let mut going = None;
     loop {
         let next = until_turn(INTERVAL, (core.environment.clocks.wall_ms)());
@@ -40,14 +39,15 @@ pub(super) async fn watch(core: Arc<Core>, mut stopped: watch::Receiver<bool>) {
         } else {
             trigger.purge_log(going).await
         };
-        // Raft has ended.
+        // Raft has stopped.
         if asked.is_err() {
             return;
         }
     }
 }
 
-/// If the log is too large, the newest of its entries that a snapshot can hold and of those that do not stay.
+/// If the log is too large, returns the index to purge up to, so that a quarter of the limit remains. Never beyond
+/// `applied`, since a snapshot must cover it.
 fn newest_to_go(core: &Core, applied: Option<u64>) -> Option<u64> {
     let index = core.log.index();
     let is_large = index.bytes() > core.timing.log_bytes;

@@ -1,5 +1,5 @@
-//! Who belongs to the Raft group. Every node takes part; some vote, the rest follow. What should be
-//! done is decided by the leader's membership actor; here is how.
+//! Raft membership. Every node is a voter or a learner. The leader's membership actor decides on changes; this module
+//! carries them out.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,23 +12,24 @@ use crate::{
     types::{Peer, Position},
 };
 
-/// What the leader knows of a peer.
+/// The leader's replication status for a peer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Follower {
-    /// How far its log agrees with the leader's.
+    /// The last entry known to match the leader's log.
     pub matched: Option<Position>,
-    /// Milliseconds since it was last heard of; absent when it never was.
+    /// Time since its last response, ms. `None` if it has never responded.
     pub silent_ms: Option<u64>,
 }
 
-/// Where the group stands, as seen from this node.
+/// The status of the Raft group, as this node sees it.
 #[derive(Clone, Debug)]
 pub struct Status {
     /// This node.
     pub node: NodeId,
-    /// The leader, while this node hears of it; if this node leads, while it hears of a majority.
+    /// The leader, if this node has recent contact with it. A leader reports itself only while it has recent contact
+    /// with a majority.
     pub leader: Option<NodeId>,
-    /// Whether this node leads.
+    /// Whether this node is the leader.
     pub leads: bool,
     /// The current term.
     pub term: u64,
@@ -40,25 +41,25 @@ pub struct Status {
     pub snapshot_index: Option<u64>,
     /// The newest entry that was purged from this node's log.
     pub purged_index: Option<u64>,
-    /// The voters; of both sets while one replaces the other.
+    /// The voters. During joint consensus, those of both sets.
     pub voters: BTreeSet<NodeId>,
-    /// Sets of voters of each of which a majority is needed, by this node's knowledge: one, or
-    /// several until a change of voters is committed.
+    /// The voter sets known to this node, each of which needs a majority. There are several until a membership change
+    /// is committed.
     pub electorates: BTreeSet<BTreeSet<NodeId>>,
-    /// The set that is to be in force, when a change of voters was left half done.
+    /// The new voter set, if the group is in joint consensus.
     pub unfinished: Option<BTreeSet<NodeId>>,
-    /// The nodes that follow without a vote.
+    /// The nodes that replicate the log but do not vote.
     pub learners: BTreeSet<NodeId>,
-    /// What the leader knows of the others; empty on other nodes.
+    /// Replication status by node. Empty unless this node is the leader.
     pub followers: BTreeMap<NodeId, Follower>,
 }
 
 impl Status {
-    /// How many more voters may be lost before nothing can be decided. Only the leader hears of all of them: what
-    /// others find here means nothing.
+    /// Returns how many more voters can fail without losing quorum. Meaningful only on the leader, which alone has
+    /// contact with all of them.
     #[must_use]
     pub fn losable(&self) -> usize {
-        /// A voter not heard of for this long is not counted on, milliseconds.
+        /// A voter that has not responded for longer counts as failed, ms.
         const SILENCE_MS_MAX: u64 = 2_000;
         let heard = |voter: &NodeId| {
             let silent_ms = self.followers.get(voter).and_then(|follower| follower.silent_ms);
@@ -73,13 +74,13 @@ impl Status {
 }
 
 impl Store {
-    /// Where the group stands.
+    /// Returns the status of the Raft group.
     #[must_use]
     pub fn status(&self) -> Status {
         self.core.status()
     }
 
-    /// Lets a node follow, from an entry or a snapshot on. Only the leader can.
+    /// Adds a node as a learner. Only on the leader.
     ///
     /// # Errors
     /// As [`Store::change`].
@@ -88,7 +89,7 @@ impl Store {
         self.change(ChangeMembers::AddNodes([(node, peer)].into())).await
     }
 
-    /// Gives these followers, and no others, a vote. Only the leader can.
+    /// Replaces the voters with these members. Only on the leader.
     ///
     /// # Errors
     /// As [`Store::change`].
@@ -96,7 +97,7 @@ impl Store {
         self.change(ChangeMembers::ReplaceAllVoters(voters)).await
     }
 
-    /// Takes a node out of the group. Only the leader can.
+    /// Removes a node from the group. Only on the leader.
     ///
     /// # Errors
     /// As [`Store::change`].
@@ -104,25 +105,25 @@ impl Store {
         self.change(ChangeMembers::RemoveNodes([node].into())).await
     }
 
-    /// Carries out one change and waits until it is in force.
+    /// Carries out one membership change and waits until it is committed.
     ///
     /// # Errors
-    /// [`ProposeError::Unknown`]: another change is under way, this node does not lead, or the change
-    /// was begun and not finished. The membership shows which.
+    /// [`ProposeError::Unknown`] if another change is in progress, this node is not the leader, or the change started
+    /// but did not finish. The membership shows which.
     async fn change(&self, change: ChangeMembers<NodeId, Peer>) -> Result<(), ProposeError> {
         let changed = self.core.raft.change_membership(change, true);
         match tokio::time::timeout(self.core.timing.deadline, changed).await {
             Ok(Ok(_)) => Ok(()),
-            // A change has two steps: after the first, the rest is for the next attempt.
+            // Joint consensus has two steps. If only the first succeeded, the next attempt completes it.
             Ok(Err(error)) => Err(ProposeError::Unknown(error.to_string())),
             Err(_) => Err(ProposeError::Unknown("the change did not finish in time".to_owned())),
         }
     }
 
-    /// Hands the leadership to a voter that is caught up, through the leader, and waits until it leads.
+    /// Asks the leader to transfer leadership to a voter that is caught up, and waits until that voter leads.
     ///
     /// # Errors
-    /// [`ProposeError::Unavailable`] when there is no leader, or `to` cannot take over.
+    /// [`ProposeError::Unavailable`] if there is no leader, or `to` cannot take over.
     pub async fn transfer_leader(&self, to: NodeId) -> Result<(), ProposeError> {
         let refuse = |why: String| Err(ProposeError::Unavailable(why));
         let Some(leader) = self.core.leader() else {
@@ -144,10 +145,10 @@ impl Store {
         handed.or_else(refuse)
     }
 
-    /// Makes a snapshot now, and lets the log before it go.
+    /// Triggers a snapshot, after which older log entries can be purged.
     ///
     /// # Errors
-    /// [`ProposeError::Unavailable`] when Raft has stopped.
+    /// [`ProposeError::Unavailable`] if Raft has stopped.
     pub async fn snapshot(&self) -> Result<(), ProposeError> {
         let made = self.core.raft.trigger().snapshot().await;
         made.map_err(|error| ProposeError::Unavailable(error.to_string()))
@@ -155,7 +156,6 @@ impl Store {
 }
 
 impl Core {
-    /// Where the group stands.
     pub(crate) fn status(&self) -> Status {
         let metrics = self.raft.metrics();
         let metrics = metrics.borrow_watched();
@@ -207,17 +207,19 @@ impl Core {
         self.electorates_by(metrics.membership_config.membership().get_joint_config())
     }
 
-    /// The same, by the sets that Raft goes by: who has borrowed its metrics may not borrow them once more.
+    /// Like `electorates`, given Raft's effective voter sets. For callers that have borrowed the metrics and must not
+    /// borrow them again.
     fn electorates_by(&self, sets: &[BTreeSet<NodeId>]) -> BTreeSet<BTreeSet<NodeId>> {
-        // A change that is in force here may be unknown to those who would elect the next leader.
+        // Include the committed sets: the voters that would elect the next leader may not know of a change that is
+        // already effective here.
         let committed = self.views.borrow().members.voters.clone();
         sets.iter().cloned().chain(committed).collect()
     }
 
-    /// Hands the leadership over, as the leader.
+    /// Transfers leadership from this node.
     ///
     /// # Errors
-    /// [`ProposeError::Unavailable`] when this node does not lead, or `to` cannot take over.
+    /// [`ProposeError::Unavailable`] if this node is not the leader, or `to` cannot take over.
     pub(crate) async fn hand_over_here(&self, to: NodeId) -> Result<(), ProposeError> {
         let refuse = |why: &str| Err(ProposeError::Unavailable(why.to_owned()));
         let status = self.status();
@@ -230,8 +232,7 @@ impl Core {
         if !status.voters.contains(&to) {
             return refuse("only a voter can lead");
         }
-        // Raft stops serving while it hands over, and does not change its mind: a target that
-        // cannot answer must not be tried.
+        // Raft stops serving during a transfer and never cancels one, so do not try a target that may not respond.
         const LAG_MAX: u64 = 1_000;
         const SILENCE_MS_MAX: u64 = 1_000;
         let follower = status.followers.get(&to);

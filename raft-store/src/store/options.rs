@@ -1,4 +1,4 @@
-//! How a store is opened.
+//! Options for opening a store.
 
 use std::{net::SocketAddr, path::PathBuf, sync::Arc, time::Duration};
 
@@ -7,18 +7,18 @@ use openraft::{Config, SnapshotPolicy};
 
 use crate::{InjectedBug, wal::WalOptions};
 
-/// The id of the node that founds a cluster.
+/// The node that creates a cluster.
 pub struct Founder;
 
 impl Founder {
-    /// Its id.
+    /// The id of the first node in every cluster.
     pub const NODE: NodeId = 1;
 }
 
-/// How a store is opened.
+/// Options for opening a store.
 #[derive(Clone, Debug)]
 pub struct Options {
-    /// The data directory; made if it does not exist.
+    /// The data directory; created if it does not exist.
     pub directory: PathBuf,
     /// The directory's identity if it is new.
     pub store: StoreId,
@@ -26,33 +26,34 @@ pub struct Options {
     pub cluster: ClusterId,
     /// This node.
     pub node: NodeId,
-    /// Where peers are listened for.
+    /// The address on which to listen for peers.
     pub peer_address: SocketAddr,
-    /// Whose files other nodes may fetch; each has the hexadecimal SHA-256 of its bytes as its name.
+    /// The directory from which peers may fetch files. Each is named by the hexadecimal SHA-256 of its content.
     pub shared: PathBuf,
-    /// How fast things are expected to go.
+    /// Raft's timeouts and snapshot thresholds.
     pub timing: Timing,
-    /// The log's files.
+    /// Segment size and sync policy of the log.
     pub wal: WalOptions,
 }
 
-/// How fast things are expected to go, and when logs give way to snapshots.
+/// Raft's timeouts and snapshot thresholds.
 #[derive(Clone, Copy, Debug)]
 pub struct Timing {
-    /// Between two heartbeats, milliseconds.
+    /// Heartbeat interval, ms.
     pub heartbeat_ms: u64,
-    /// Silence after which a node may stand for election, least, milliseconds. It waits for the
-    /// leader's lease, `election_ms_max`, and then a random time between the two.
+    /// Shortest election timeout, ms. A follower first waits out the leader's lease, `election_ms_max`, and then a
+    /// random time between the two values.
     pub election_ms_min: u64,
     /// See [`Timing::election_ms_min`].
     pub election_ms_max: u64,
-    /// Entries after which a snapshot is made.
+    /// Number of new entries that triggers a snapshot.
     pub snapshot_entries: u64,
-    /// Entries kept before a snapshot, for peers that are a little behind.
+    /// Entries kept in the log although a snapshot covers them, for peers that lag slightly.
     pub kept_entries: u64,
-    /// Bytes of entries at which a snapshot is made before there are so many of them; a quarter of that stays.
+    /// Log size that triggers a snapshot regardless of the number of entries. The log is then purged to a quarter of
+    /// it.
     pub log_bytes: usize,
-    /// How long a proposal or a read may take in all.
+    /// Total timeout of a proposal or a read, including retries.
     pub deadline: Duration,
 }
 
@@ -84,8 +85,8 @@ impl Timing {
         }
     }
 
-    /// How long a hand-over is waited for. Who takes over stands for election at once; who has just
-    /// gone away never answers, and a node that is stopping must not wait for it.
+    /// Returns the timeout of a leadership transfer. A live target starts an election at once. One that has just failed
+    /// never responds, and must not delay a node that is stopping.
     pub(crate) fn hand_over(&self) -> Duration {
         const ELECTIONS: u64 = 3;
         Duration::from_millis(ELECTIONS * self.election_ms_max)
@@ -97,18 +98,18 @@ impl Timing {
             heartbeat_interval: self.heartbeat_ms,
             election_timeout_min: self.election_ms_min,
             election_timeout_max: self.election_ms_max,
-            // The whole of a large state, over a slow network.
+            // Enough to send a large state over a slow network.
             install_snapshot_timeout: 10 * 60 * 1_000,
             max_payload_entries: 1_024,
             replication_lag_threshold: self.snapshot_entries + self.kept_entries,
             snapshot_policy: SnapshotPolicy::LogsSinceLast(self.snapshot_entries),
             max_in_snapshot_log_to_keep: self.kept_entries,
-            // A node that was cut off must not disturb the others when it comes back.
+            // A partitioned node must not disrupt the leader when it returns.
             enable_pre_vote: Some(true),
             // Unsafe with a state machine in memory: a restarted leader would serve before it knows
             // what was committed.
             enable_leader_restore: Some(InjectedBug::RestoresLeader.is_active()),
-            // A follower whose log went back has lost its disk: it must join as a new node.
+            // A follower whose log has reverted has lost data. It must join as a new node.
             allow_log_reversion: Some(false),
             ..Config::default()
         };

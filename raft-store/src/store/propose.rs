@@ -1,4 +1,4 @@
-//! Proposing: here when this node leads, else through the leader, one hop and no further.
+//! Proposals. The leader appends them itself; other nodes forward them to it, with one hop at most.
 
 use std::time::Duration;
 
@@ -22,24 +22,24 @@ use crate::{
     types::{Answer, Ballot, Proposal, Vote},
 };
 
-/// What became of a proposal that was not accepted.
+/// The outcome of a proposal that is not known to be accepted.
 #[derive(Clone, Debug, thiserror::Error)]
 pub enum ProposeError {
-    /// It was decided against; nothing was changed.
+    /// The command was refused. Nothing was changed.
     #[error(transparent)]
     Rejected(#[from] Rejected),
-    /// It was not done: the cluster cannot decide at present.
+    /// The command was not executed: there is currently no leader with a quorum.
     #[error("the cluster cannot decide at present: {0}")]
     Unavailable(String),
-    /// It may have been done. With a request id it can be asked again safely.
+    /// The command may have been executed. With a request id it is safe to retry.
     #[error("it is not known whether this was done: {0}")]
     Unknown(String),
 }
 
-/// Attempts to propose something of which nobody knows what became.
+/// Earlier attempts of a proposal whose outcome is unknown.
 struct Lost {
     why: String,
-    /// The newest leader that may still take one; none if any leader may.
+    /// The newest leader to which an attempt was pinned. `None` if any leader may still append one.
     only_by: Option<Ballot>,
 }
 
@@ -52,20 +52,21 @@ impl Lost {
         Lost { why, only_by }
     }
 
-    /// What became of them, as a later refusal by this leader tells; none if one may still be accepted.
+    /// Returns the final outcome, given that the leader `by` refused a retry. `None` if an earlier attempt may still be
+    /// accepted.
     fn outcome(&self, rejected: Rejected, by: Option<Ballot>) -> Option<ProposeError> {
         if rejected.reason == Reason::RequestTooOld {
-            // The cluster has forgotten whether one was accepted.
+            // The cluster no longer has a record of whether an attempt was accepted.
             return Some(ProposeError::Unknown(rejected.to_string()));
         }
-        // A later leader's log has them before its own entries, or never.
+        // In a later leader's log, these attempts either precede its own entries or never appear.
         let is_decided = self.only_by.zip(by).is_some_and(|(lost, by)| lost < by);
         is_decided.then_some(rejected.into())
     }
 }
 
 impl Core {
-    /// Proposes until it is known what became of it or the time is up.
+    /// Proposes with retries until the outcome is known or the deadline passes.
     pub(super) async fn propose(
         &self,
         principal: Principal,
@@ -82,7 +83,7 @@ impl Core {
         let mut lost: Option<Lost> = None;
         loop {
             let (leader, only_by) = match hint.take() {
-                // Another node has named it, and not said by which ballot it leads.
+                // A peer's hint names the leader but not its ballot, so this attempt cannot be pinned.
                 Some(leader) => (Some(leader), None),
                 None => {
                     let leads = self.ballot_of_leader();
@@ -129,7 +130,7 @@ impl Core {
         }
     }
 
-    /// Refuses what a member with an older program would stop at.
+    /// Refuses a command that needs a newer protocol than the cluster's. It would stop nodes with an older release.
     fn understood(&self, command: &Command) -> Result<(), Rejected> {
         let speaks = self.views.borrow().state.protocol_version;
         if command.protocol() <= speaks {
@@ -151,7 +152,7 @@ impl Core {
         }
     }
 
-    /// Proposes through the leader.
+    /// Forwards a proposal to the leader.
     #[expect(clippy::wildcard_enum_match_arm, reason = "the enum is another crate's")]
     async fn propose_at(&self, leader: NodeId, propose: &Propose) -> Proposed {
         let Some(address) = self.pool.address(leader) else { return Proposed::NotLeader(None) };
@@ -163,8 +164,7 @@ impl Core {
             Err(status) => {
                 self.pool.heed(&status);
                 let why = format!("node {leader}: {}", status.message());
-                // A refusal was not done. A broken connection may have broken after the command
-                // arrived.
+                // A refused request was not executed. But a connection may have broken after the command arrived.
                 match status.code() {
                     tonic::Code::PermissionDenied | tonic::Code::InvalidArgument => {
                         Proposed::Unavailable(why)
@@ -216,7 +216,7 @@ impl Core {
             );
             return Proposed::Rejected(Rejected::new(Reason::TooLarge, message));
         }
-        // Copied to its own size: it stays in memory for as long as the log does.
+        // Copy without spare capacity: the entry stays in memory until it is purged.
         let proposal = Proposal(Bytes::copy_from_slice(&bytes));
         let (responder, written) = ProgressResponder::complete_only();
         let write = self.raft.write(proposal).with_leader(Vote::from(leads).leader_id);
@@ -240,8 +240,9 @@ impl Core {
         }
     }
 
-    /// The ballot by which this node leads, lease time and wall time, if it leads and has applied an entry of its own: the
-    /// term alone does not tell, since another one may have led in it before.
+    /// Returns this leader's ballot, lease time and wall time. `None` unless this node is the leader and has applied an
+    /// entry of its own. The term alone does not show that: in openraft, another node may have led earlier in the same
+    /// term.
     fn stamp(&self) -> Option<(Ballot, u64, u64)> {
         let term = self.leading_term()?;
         let view = self.views.borrow().clone();
@@ -254,7 +255,7 @@ impl Core {
     }
 }
 
-/// Says in a trace what came of a proposal.
+/// Records a proposal's outcome in a span.
 fn note(span: &mut Span, proposed: &Proposed) {
     match proposed {
         Proposed::Accepted(outcome) => span.say("novacron.revision", outcome.revision.to_string()),
@@ -265,8 +266,8 @@ fn note(span: &mut Span, proposed: &Proposed) {
     }
 }
 
-/// Pauses between attempts: longer each time, with jitter, so that many callers do not come at once.
-/// The caller's deadline ends them.
+/// Returns the delays between attempts: exponential backoff with jitter, so that callers do not retry all at once.
+/// Endless; the caller's deadline limits it.
 pub(super) fn pauses() -> impl Iterator<Item = Duration> {
     ExponentialBuilder::default()
         .with_min_delay(Duration::from_millis(10))
@@ -280,9 +281,9 @@ pub(super) fn pauses() -> impl Iterator<Item = Duration> {
 mod tests {
     use super::*;
 
-    /// Attempts were lost at leaders of terms 1 and 2; then comes a refusal.
+    /// Attempts at the leaders of terms 1 and 2 have unknown outcomes. Then a retry is refused.
     #[test]
-    fn a_refusal_after_a_lost_attempt() {
+    fn refusal_after_an_unknown_attempt_is_final_only_from_a_later_leader() {
         let led = |term| Some(Ballot { term, node: 1, committed: true });
         let lost = |by| Lost::after(None, String::new(), by);
         let (known, by_anyone) =

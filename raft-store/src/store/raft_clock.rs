@@ -1,6 +1,6 @@
-//! Drives Raft. openraft has a clock that ticks thirty times a second on every node, to see whether a heartbeat or an
-//! election is due, and each tick wakes the machine. Here it stands still while neither can be: the leader's heartbeats
-//! come from here, and who hears of a leader does not stand for election.
+//! Drives Raft's timers. openraft ticks 30 times a second on every node to check whether a heartbeat or an election is
+//! due, and each tick wakes the machine. This module triggers the leader's heartbeats itself, and enables the tick only
+//! on a node that has lost contact with the leader, since no other starts an election.
 
 use std::{sync::Arc, time::Duration};
 
@@ -9,35 +9,35 @@ use tokio::sync::watch;
 
 use super::{Core, Timing};
 
-/// What a node is to others, as far as the time goes by it.
+/// A node's role, as far as it affects the timers.
 #[derive(Clone, Copy, Debug)]
 enum Role {
-    /// It leads, and others follow.
+    /// The leader of a group with other members.
     Leads,
-    /// It leads, and there is nobody else.
+    /// The leader and only member.
     Alone,
-    /// It does not lead, and heard of a leader so long ago.
+    /// Not the leader. Holds the time since the last message from one.
     Follows(Duration),
 }
 
-/// What is due.
+/// The timer actions for a role.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Due {
     heartbeat: bool,
-    /// Whether openraft's clock is to tick.
+    /// Whether to enable openraft's tick.
     ticks: bool,
-    /// When something else may be, unless the role changes.
+    /// Time until the next check, unless the role changes first.
     next: Duration,
 }
 
-/// Does what is due until the node stops.
+/// Triggers heartbeats and switches openraft's tick on and off, until the node stops.
 pub(super) async fn drive(core: Arc<Core>, mut stopped: watch::Receiver<bool>) {
     let mut changes = core.raft.server_metrics();
     loop {
         changes.borrow_and_update();
         let due = due(core.role(), &core.timing);
         core.raft.runtime_config().tick(due.ticks);
-        // It fails when Raft has ended.
+        // Fails if Raft has stopped.
         if due.heartbeat && core.raft.trigger().heartbeat().await.is_err() {
             return;
         }
@@ -81,10 +81,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn raft_has_a_clock_only_where_a_leader_is_missing() {
+    fn raft_ticks_only_without_leader_contact() {
         let timing = Timing { heartbeat_ms: 100, election_ms_min: 300, ..Timing::default() };
         let silent = |ms| Role::Follows(Duration::from_millis(ms));
-        // The role, whether a heartbeat is due and whether the clock ticks, and for how long nothing else is due.
+        // Role, heartbeat due, tick enabled, and time until the next check.
         for (role, heartbeat, ticks, next_ms) in [
             (Role::Leads, true, false, Some(100)),
             (Role::Alone, false, false, None),

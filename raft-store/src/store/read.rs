@@ -1,4 +1,4 @@
-//! Reading: how fresh is a view?
+//! Reads and their consistency levels.
 
 use std::{
     sync::{Arc, Mutex, PoisonError},
@@ -20,35 +20,35 @@ use crate::{
 /// How fresh a view must be.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Consistency {
-    /// It holds everything that was acknowledged before the read began, by whichever node.
+    /// The view includes every write that any node acknowledged before the read began.
     #[default]
     Linearizable,
-    /// It holds this entry. Any node can answer, without a leader.
+    /// The view includes this revision. Any node can serve it, without a leader.
     AtLeast(Revision),
-    /// It is at most this old. A node that cannot show it refuses.
+    /// The view is at most this old. A node that cannot prove that refuses.
     MaxAge(Duration),
 }
 
 /// Why there is no view that is fresh enough.
 #[derive(Clone, Debug, thiserror::Error)]
 pub enum ReadError {
-    /// Nobody could say what is newest, or this node does not catch up in time.
+    /// The leader did not provide a read index, or this node did not catch up in time.
     #[error("this node cannot serve the read: {0}; try another")]
     Unavailable(String),
-    /// The revision belongs to a history that a recovery gave up.
+    /// The revision is from another epoch, whose history a recovery discarded.
     #[error("revision {0} belongs to a history that is no more; list again")]
     OtherEpoch(Revision),
 }
 
-/// The newest entry that was known to be committed at some time.
+/// The cached read index, with the boot time at which it was requested.
 #[derive(Default)]
 pub(crate) struct Probe(Mutex<Option<(Duration, Option<Position>)>>);
 
 impl Store {
-    /// A view that is fresh enough.
+    /// Returns a view with the given consistency.
     ///
     /// # Errors
-    /// [`ReadError`] when the deadline passes first.
+    /// [`ReadError`] if the deadline passes first, or the revision is from another epoch.
     pub async fn read(&self, consistency: Consistency) -> Result<Arc<View>, ReadError> {
         let deadline = Instant::now() + self.core.timing.deadline;
         match consistency {
@@ -65,7 +65,7 @@ impl Core {
         self.await_entry(at, deadline).await
     }
 
-    /// Asks the leader from which entry on a read is linearizable, until it answers.
+    /// Gets a read index from the leader, retrying until the deadline.
     async fn read_index(&self, deadline: Instant) -> Result<Option<Position>, ReadError> {
         if InjectedBug::ReadsLocally.is_active() {
             return Ok(None);
@@ -109,7 +109,7 @@ impl Core {
         }
     }
 
-    /// Answers as the leader, after it has made sure that it still is.
+    /// Returns a read index as the leader, after confirming its leadership.
     pub(crate) async fn read_index_here(&self) -> ReadFrom {
         if let Some(at) = self.confirmed().await {
             self.checks.by_promises.increment(1);
@@ -128,13 +128,14 @@ impl Core {
         }
     }
 
-    /// The newest entry that anybody can have read or written, if this node leads, has applied an entry of its own, and
-    /// nobody can have been elected after it. None is no evidence of anything.
+    /// Returns a read index: the newest entry that any client can have read or written. Requires that this node is the
+    /// leader and has applied an entry of its own, and that no later leader can have been elected. `None` proves
+    /// nothing.
     async fn confirmed(&self) -> Option<Position> {
         let term = self.leading_term()?;
         let view = self.views.borrow().clone();
         let at = view.at.filter(|at| (at.term, at.node) == (term, self.me.node))?;
-        // A follower may have applied, and shown, what was applied here a moment later.
+        // A follower may have applied and served a committed entry before this node applied it.
         let at = Position { index: at.index.max(self.pool.told()), ..at };
         let ballot = Ballot { term, node: self.me.node, committed: true };
         self.confirmer.holds(ballot, self.electorates()).await.then_some(at)
@@ -160,7 +161,7 @@ impl Core {
         revision: Revision,
         deadline: Instant,
     ) -> Result<Arc<View>, ReadError> {
-        /// A node that is further behind sends the caller to another one.
+        /// A node that needs longer to catch up fails the read, so that the client tries another.
         const PATIENCE: Duration = Duration::from_secs(2);
         let deadline = deadline.min(Instant::now() + PATIENCE);
         let mut views = self.views.clone();
@@ -176,8 +177,8 @@ impl Core {
         }
     }
 
-    /// Serves from what was newest a short while ago, as shown by a probe: its age counts from
-    /// before it was sent. A heartbeat received proves no age.
+    /// Serves a read with bounded staleness from a recent read index. Its age counts from before it was requested.
+    /// Receiving a heartbeat proves nothing about age.
     async fn read_younger(&self, age: Duration, deadline: Instant) -> Result<Arc<View>, ReadError> {
         let known = *self.probe.0.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some((sent, at)) = known
@@ -199,5 +200,5 @@ impl Core {
     }
 }
 
-/// Least time that a probe is given.
+/// Shortest timeout for getting a read index.
 const MIN_PROBE: Duration = Duration::from_millis(100);

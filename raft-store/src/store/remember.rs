@@ -1,5 +1,5 @@
-//! Once a second the leader writes down what each voter has acknowledged, itself included, and tells the others: those who
-//! remember must be there when one comes back that does not. See [`crate::witness`].
+//! Once a second, the leader persists what each voter has acknowledged, itself included, and sends that to the other
+//! voters. Then any of them can detect a node that returns with lost data. See [`crate::witness`].
 
 use std::{
     collections::BTreeSet,
@@ -22,12 +22,12 @@ use crate::{
     witness::Memory,
 };
 
-/// Once in this time.
 const INTERVAL: Duration = Duration::from_secs(1);
-/// How long a node may take to hear it.
+/// Timeout for sending the acknowledgements to a peer, and for the last write at shutdown.
 const PATIENCE: Duration = Duration::from_millis(500);
 
-/// Does it until the node stops, or has to: it has forgotten what it acknowledged.
+/// Shares acknowledgements periodically until the node stops. Shuts Raft down if this node turns out to have lost
+/// acknowledged data.
 pub(super) async fn keep(
     core: Arc<Core>,
     directory: Weak<Directory>,
@@ -46,16 +46,17 @@ pub(super) async fn keep(
             _ = forgot.wait_for(|forgot| *forgot) => break,
         }
     }
-    // Before anything else: it must not take part when it is started again and nobody is there who knows.
+    // Persist this first: after a restart the node must stay out of Raft, even if no peer that knows of the loss is
+    // reachable.
     core.trust(&directory, Trust::Forgot).await;
     tracing::error!("this node has lost data that it had acknowledged; the node stops");
-    // The reason is known.
+    // Ignore errors: the reason for stopping is known already.
     let _ = core.raft.shutdown().await;
 }
 
 impl Core {
-    /// Seals the log as soon as no older program reads it any more. The marker, which such a program refuses then, says
-    /// so first.
+    /// Seals the log once the protocol rules out older releases. The seal is first written to the marker, which those
+    /// releases then refuse.
     pub(super) async fn seal(
         self: Arc<Core>,
         directory: Weak<Directory>,
@@ -68,7 +69,7 @@ impl Core {
         }
         let Some(directory) = directory.upgrade() else { return };
         let sealed = self.environment.aside.run(move || {
-            // Random, all of it.
+            // All 32 bits of the first field are random.
             let (drawn, ..) = uuid::Uuid::new_v4().as_fields();
             let drawn = NonZeroU32::new(drawn);
             directory.amend(|marker| marker.seal = marker.seal.or(drawn))?;
@@ -96,7 +97,7 @@ impl Core {
             let own = witness.standing();
             let memory = Record::Remembered(witness.memory_of(&voters));
             let written = self.log.write_durably(vec![memory]).await;
-            // What was in the log before that is on the disk too. A leader never cuts its own log.
+            // The sync made all earlier entries durable too, and a leader never truncates its own log.
             if written.is_ok() && own.is_of(term, self.me.node) {
                 witness.saw(self.me.node, Some(witness.run), own);
             }
@@ -121,7 +122,7 @@ impl Core {
         }
     }
 
-    /// Tells a node what this one remembers; the answer is the node, if it finds nothing wrong.
+    /// Sends the known acknowledgements to a peer. Returns its id if it detects no lost data.
     async fn tell(&self, node: NodeId, memory: &Memory) -> Option<NodeId> {
         let address = self.pool.address(node)?;
         let request = self.pool.greet(node, wire::pack(memory));
@@ -130,7 +131,7 @@ impl Core {
         told.inspect_err(|status| self.pool.heed(status)).ok().map(|_| node)
     }
 
-    /// Takes note of what another node remembers.
+    /// Merges the acknowledgements that a peer has sent.
     pub(crate) fn learn(&self, told: Memory) {
         let witness = &self.pool.witness;
         witness.learn(told);
@@ -140,10 +141,10 @@ impl Core {
         }
     }
 
-    /// Leaves what this node remembers on its disk.
+    /// Writes the known acknowledgements to disk, at shutdown.
     pub(super) async fn leave_behind(&self) {
         self.learn(Memory::new());
-        // Nothing of its own: it takes along what waits.
+        // An empty write flushes the deferred records.
         let _ = tokio::time::timeout(PATIENCE, self.log.write_durably(Vec::new())).await;
     }
 
@@ -157,7 +158,7 @@ impl Core {
     }
 }
 
-/// Whether each majority with this node in it has another member among those that were heard.
+/// Whether every majority that includes this node also includes another node that is in `heard`.
 fn is_enough(voters: &BTreeSet<NodeId>, me: NodeId, heard: &BTreeSet<NodeId>) -> bool {
     let others = voters.iter().filter(|node| **node != me).count();
     let heard = voters.intersection(heard).count();

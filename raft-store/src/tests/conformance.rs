@@ -1,4 +1,4 @@
-//! openraft's own suite for stores.
+//! openraft's conformance suite for stores.
 
 use openraft::{
     StorageError,
@@ -33,13 +33,13 @@ impl StoreBuilder<TypeConfig, Log, StateMachine, tempfile::TempDir> for Builder 
         let snapshots = directory.path().join("snapshot");
         std::fs::create_dir(&snapshots).map_err(|error| failed(&error))?;
         let (machine, views) = StateMachine::new(View::default(), None, snapshots, Aside::Thread);
-        // The machine publishes to readers that nobody is here.
+        // Nothing reads the views in this test.
         drop(views);
         Ok((directory, Log(Arc::new(wal)), machine))
     }
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_store_is_what_openraft_expects() {
+async fn store_passes_the_openraft_suite() {
     Suite::test_all(Builder).await.unwrap();
 }

@@ -1,4 +1,4 @@
-//! The copy in sled: it holds what it should, and is made again when it does not.
+//! The copy in sled: it follows the state, and is rebuilt when damaged.
 
 use std::{path::Path, sync::Arc, time::Duration};
 
@@ -14,7 +14,7 @@ use crate::{
     view::View,
 };
 
-/// Lets the thread write the views, one after the other.
+/// Runs the writer thread on these views, in order.
 fn keep(directory: &Path, views: &[u64], written: Option<View>) {
     keep_views(directory, views.iter().map(|count| view(*count)).collect(), written);
 }
@@ -30,7 +30,7 @@ fn keep_views(directory: &Path, views: Vec<View>, written: Option<View>) {
     copier.stop();
 }
 
-/// The same view when the requests and events of the first entries are forgotten.
+/// Returns `view` without the requests and events of the entries up to `upto`.
 fn forgetful(view: &View, upto: u64) -> View {
     let floor = Revision::new(view.state.epoch, upto);
     let mut loader = Loader::default();
@@ -48,9 +48,9 @@ fn forgetful(view: &View, upto: u64) -> View {
     View { state: loader.finish().unwrap(), ..view.clone() }
 }
 
-/// Many requests and events share a row; what is forgotten may end in the middle of one.
+/// Requests and events share rows, so only part of a row may have expired.
 #[test]
-fn what_is_forgotten_is_not_read() {
+fn expired_requests_and_events_are_not_loaded() {
     for upto in [1, 7, 8, 16, 17, 18, 29, 30, 31, 45, 60] {
         let directory = tempfile::tempdir().unwrap();
         let newest = forgetful(&view(60), upto);
@@ -62,7 +62,7 @@ fn what_is_forgotten_is_not_read() {
         let firsts = rows.map(|key| u64::from_be_bytes(key[1..].try_into().unwrap()));
         let useless =
             firsts.collect::<Vec<_>>().windows(2).filter(|two| two[1] <= upto + 1).count();
-        // One may stay until the next batch: it is known by what comes after it.
+        // One row may remain until the next batch: its expiry is inferred from the row after it.
         assert!(useless <= 1, "{upto} forgotten, {useless} rows kept");
         drop(db);
         keep_views(directory.path(), vec![forgetful(&view(90), upto)], Some(loaded));
@@ -70,9 +70,9 @@ fn what_is_forgotten_is_not_read() {
     }
 }
 
-/// An event by itself, as older programs wrote it.
+/// Older releases wrote one event per row.
 #[test]
-fn an_older_copy_is_made_again() {
+fn copy_in_an_older_format_is_rebuilt() {
     let directory = tempfile::tempdir().unwrap();
     keep(directory.path(), &[40], None);
     let db = open(directory.path()).unwrap();
@@ -85,7 +85,7 @@ fn an_older_copy_is_made_again() {
 }
 
 #[test]
-fn it_follows_and_continues() {
+fn copy_follows_views_and_resumes_after_loading() {
     let directory = tempfile::tempdir().unwrap();
     keep(directory.path(), &[3, 30, 31], None);
     let loaded = load(directory.path()).unwrap();
@@ -95,7 +95,7 @@ fn it_follows_and_continues() {
 }
 
 #[test]
-fn a_missing_row_is_noticed_and_mended() {
+fn missing_row_is_detected_and_repaired() {
     let directory = tempfile::tempdir().unwrap();
     keep(directory.path(), &[40], None);
     for prefix in [b"r", b"e", b"s"] {
@@ -110,9 +110,9 @@ fn a_missing_row_is_noticed_and_mended() {
     }
 }
 
-/// Whatever the bytes are, the answer is an error, or the right state; and it is made again.
+/// Loading returns an error or the correct state, whatever the bytes are. A damaged copy is rebuilt.
 #[test]
-fn damage_is_mended() {
+fn damaged_copy_is_rebuilt() {
     let directory = tempfile::tempdir().unwrap();
     keep(directory.path(), &[40], None);
     let file = directory.path().join("db");
@@ -129,7 +129,7 @@ fn damage_is_mended() {
     }
     std::fs::write(&file, vec![0xa5; 100_000]).unwrap();
     assert!(load(directory.path()).is_err());
-    // The thread makes it anew, after its first pause.
+    // The thread rebuilds the copy after its first error.
     let (_sender, receiver) = watch::channel(Arc::new(view(40)));
     let copier =
         Copier::start(directory.path().to_owned(), receiver, None, Duration::ZERO).unwrap();

@@ -9,9 +9,9 @@ use crate::{
     wal::{Index, Journal, Past, Record, Wal, WalOptions},
 };
 
-/// A log as it is today.
+/// A log in the current format.
 const SEALED: Past = Past { begun: false, seal: NonZeroU32::new(0x0009_1ce5) };
-/// As it was before protocol 5.
+/// A log in the format before protocol 5.
 const PLAIN: Past = Past { begun: false, seal: None };
 
 fn options() -> WalOptions {
@@ -34,7 +34,7 @@ fn segments(directory: &Path) -> Vec<std::path::PathBuf> {
     files
 }
 
-/// A log as programs before protocol 5 wrote it: a promise and two entries.
+/// A log as releases before protocol 5 wrote it: a vote and two entries.
 #[rustfmt::skip]
 const OF_PROTOCOL_4: &[u8] = b"NCF1,\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\xbe\xc8AC(\0\0\0\x81\xaaCheckpoint\x83\xa6ballot\xc0\xa6purged\xc0\xa9co\
     mmitted\xc0\0\0\0\0NCF1$\0\0\0\x01\0\0\0\0\0\0\0\xbe\xc8AC,V\xb2Q \0\0\0\x81\xa6Ballot\x83\xa4term\x03\xa4no\
@@ -42,9 +42,8 @@ const OF_PROTOCOL_4: &[u8] = b"NCF1,\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\xbe\xc8AC(\0\
     at\x83\xa4term\x01\xa4node\x01\xa5index\0\xa7payload\x81\xa8Proposal\xc4\x07entry 0:\0\0\0\x81\xa5Entry\x82\
     \xa2at\x83\xa4term\x01\xa4node\x01\xa5index\x01\xa7payload\x81\xa8Proposal\xc4\x07entry 1\0\0\0\0";
 
-/// Such a log is read as it is, and goes on with a seal.
 #[tokio::test]
-async fn an_older_log_goes_on() {
+async fn unsealed_log_is_read_and_continued_with_a_seal() {
     let (old, directory) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     let ballot = Ballot { term: 3, node: 2, committed: true };
     let wal = Wal::open(old.path(), options(), PLAIN).unwrap();
@@ -52,7 +51,7 @@ async fn an_older_log_goes_on() {
     write(&wal, vec![Record::Entry(entry(0)), Record::Entry(entry(1))]).await;
     drop(wal);
     let file = segments(old.path()).remove(0);
-    // Without a seal nothing else is written today: one can go back to the older program.
+    // Without a seal the bytes are unchanged, so a downgrade is possible.
     let written = std::fs::read(&file).unwrap();
     assert!(written.starts_with(OF_PROTOCOL_4), "{}", written.escape_ascii());
 
@@ -72,7 +71,7 @@ async fn an_older_log_goes_on() {
 }
 
 #[tokio::test]
-async fn everything_is_there_after_a_restart() {
+async fn all_records_survive_a_restart() {
     let directory = tempfile::tempdir().unwrap();
     let ballot = Ballot { term: 3, node: 2, committed: true };
     let wal = Wal::open(directory.path(), options(), SEALED).unwrap();
@@ -92,9 +91,9 @@ async fn everything_is_there_after_a_restart() {
     assert_eq!(wal.index().last(), Some(at(189)));
 }
 
-/// What goes, whichever way, is not counted any more.
+/// Truncated, replaced and purged entries are no longer counted.
 #[test]
-fn bytes_are_those_of_the_entries() {
+fn index_size_is_the_sum_of_its_entries() {
     let mut index = Index::default();
     let all = |index: &Index| index.range(0, u64::MAX).map(LogEntry::bytes).collect::<Vec<_>>();
     let records = (0..10).map(|index| Record::Entry(entry(index)));
@@ -122,9 +121,9 @@ fn bytes_are_those_of_the_entries() {
     assert_eq!(index.beyond(of_newest(6)), None);
 }
 
-/// Purged segments are used again, so the disk's use is bounded and old frames lie about in them.
+/// Purged segments are reused, so disk usage is bounded and they contain stale frames.
 #[tokio::test]
-async fn segments_are_used_again() {
+async fn purged_segments_are_reused() {
     let directory = tempfile::tempdir().unwrap();
     let mut wal = Wal::open(directory.path(), options(), SEALED).unwrap();
     for round in 0..40 {
@@ -158,8 +157,8 @@ async fn a_large_entry_fits() {
     assert!(wal.index().range(1, 2).eq([&large]));
 }
 
-/// Any bit, anywhere: either the node refuses to start and names the file, or what was lost is the
-/// end of the last frame only, which cannot be told from one that was never acknowledged.
+/// Flips bits throughout the log. Each flip is harmless, or makes opening fail with the file's name, or loses only the
+/// last frame, which is indistinguishable from one that was never acknowledged.
 async fn flip_bits(past: Past, step: usize) {
     let directory = tempfile::tempdir().unwrap();
     let wal = Wal::open(directory.path(), options(), past).unwrap();
@@ -190,7 +189,7 @@ async fn flip_bits(past: Past, step: usize) {
                     cut += 1;
                 }
             }
-            // Opening may have moved files about; put everything back.
+            // Restore the file for the next flip.
             std::fs::write(file, &good).unwrap();
         }
     }
@@ -203,9 +202,9 @@ async fn a_flipped_bit_is_never_served() {
     flip_bits(PLAIN, 11).await;
 }
 
-/// A torn end is cut and written over.
+/// A torn last frame is discarded and overwritten.
 #[tokio::test]
-async fn a_torn_end_is_cut() {
+async fn torn_last_frame_is_discarded() {
     let directory = tempfile::tempdir().unwrap();
     let wal = Wal::open(directory.path(), options(), SEALED).unwrap();
     for index in 0..10 {
@@ -227,7 +226,7 @@ async fn a_torn_end_is_cut() {
     );
 }
 
-/// A lost segment is damage, the first one and one in the middle.
+/// A missing segment is damage, whether it is the first or one in the middle.
 #[tokio::test]
 async fn a_lost_segment_is_noticed() {
     for (lost, purged) in [(0, None), (1, None), (0, Some(at(0))), (1, Some(at(0)))] {
@@ -246,9 +245,9 @@ async fn a_lost_segment_is_noticed() {
     }
 }
 
-/// A log without entries loses its beginning, which held a promise.
+/// The log contains only votes, and loses its first segment.
 #[tokio::test]
-async fn a_lost_beginning_is_noticed_without_entries() {
+async fn missing_first_segment_is_detected_without_entries() {
     let directory = tempfile::tempdir().unwrap();
     let wal = Wal::open(directory.path(), options(), SEALED).unwrap();
     for term in 0..100 {
@@ -261,12 +260,12 @@ async fn a_lost_beginning_is_noticed_without_entries() {
     assert!(refused.to_string().contains("first segment is missing"), "{refused}");
 }
 
-/// Entries hold text that clients chose. When the power goes while one is written, its beginning may be missing and
-/// the text there.
+/// Entries contain text chosen by clients. After a power loss, such text may be on disk while its frame's header is
+/// not.
 #[tokio::test]
-async fn a_text_is_never_taken_for_a_frame() {
+async fn entry_content_is_not_mistaken_for_a_frame_in_a_sealed_log() {
     for (past, is_fooled) in [(SEALED, false), (PLAIN, true)] {
-        // A whole frame of another log, later than any of this one.
+        // A valid frame from another log, with a higher sequence number than any in this one.
         let other = tempfile::tempdir().unwrap();
         let wal = Wal::open(other.path(), options(), PLAIN).unwrap();
         for _ in 0..20 {

@@ -1,4 +1,4 @@
-//! What a program does that is older than what it finds.
+//! How a release handles data from a newer protocol.
 
 use domain::{
     cluster::{ClusterCommand, PROTOCOL_VERSION},
@@ -35,14 +35,14 @@ fn says_what_to_do(stopped: &std::io::Result<Answer>) -> bool {
 }
 
 #[test]
-fn it_stops_where_a_newer_protocol_begins() {
+fn node_stops_at_the_entry_that_starts_a_newer_protocol() {
     let mut founded = command(1);
     if let Command::Cluster(ClusterCommand::Found(founding)) = &mut founded.command {
         founding.protocol_version = NEWER;
     }
     assert!(says_what_to_do(&take(&mut Successor::of(View::default()), 1, &founded)));
 
-    // What the law refuses changes nothing, and stops nobody.
+    // A refused raise changes nothing and does not stop the node.
     let raise = by_node(Command::Cluster(ClusterCommand::Raise { to: NEWER }));
     let mut after = Successor::of(view(3));
     let refused = take(&mut after, 4, &raise).unwrap();
@@ -62,7 +62,7 @@ fn it_stops_where_a_newer_protocol_begins() {
 }
 
 #[test]
-fn a_snapshot_of_a_newer_protocol_is_whole_and_stays() {
+fn snapshot_of_a_newer_protocol_is_refused_and_kept() {
     let directory = tempfile::tempdir().unwrap();
     let mut state = view(30).state;
     state.protocol_version = NEWER;

@@ -1,4 +1,4 @@
-//! Snapshots, whole and damaged.
+//! Snapshots, intact and damaged.
 
 use super::{at, view};
 use crate::{

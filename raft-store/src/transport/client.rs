@@ -1,4 +1,4 @@
-//! Calls of Raft to other nodes.
+//! Outgoing Raft RPCs.
 
 use std::{
     fs::File,
@@ -30,7 +30,7 @@ use crate::{
     witness::Standing,
 };
 
-/// Bytes of a piece of a snapshot.
+/// Size of a snapshot chunk.
 const PIECE_BYTES: usize = 1 << 20;
 
 type Rpc = RPCError<TypeConfig>;
@@ -56,40 +56,40 @@ impl RaftNetworkFactory<TypeConfig> for Network {
 /// What openraft sends over a connection.
 enum Purpose {
     Entries,
-    /// With the stream that the last one went over.
+    /// Holds the stream of the last heartbeat, for reuse.
     Heartbeats(Option<Box<HeartbeatStream>>),
 }
 
-/// What openraft sends to one node.
+/// openraft's connection to one peer.
 pub(crate) struct Connection {
     pool: Arc<Pool>,
     node: NodeId,
     address: String,
-    /// Streams in a row that could not be begun.
+    /// Consecutive failures to open a stream.
     failures: u32,
     purpose: Purpose,
 }
 
 impl Connection {
     fn client(&self) -> PeerClient<Channel> {
-        // A node may have moved since it became a member.
+        // The peer's address may have changed since it joined.
         let address = self.pool.address(self.node).unwrap_or_else(|| self.address.clone());
         self.pool.client(self.node, &address)
     }
 
-    /// A request of Raft. Who has forgotten something asks nobody.
+    /// Builds a Raft request. Fails if this node has lost acknowledged data, or may have.
     fn request<T>(&self, body: T) -> Result<Request<T>, Status> {
         let witness = &self.pool.witness;
         witness.takes_part().map_err(Status::failed_precondition)?;
         Ok(self.pool.greet(self.node, body))
     }
 
-    /// Takes note of what a process of the node has acknowledged under `ballot`.
+    /// Records that the peer's process `run` has acknowledged the log up to `last` under `ballot`.
     fn saw(&self, run: Option<u64>, ballot: Ballot, last: Option<Position>) {
         self.pool.witness.saw(self.node, run, Standing::new(ballot, last));
     }
 
-    /// Sends a heartbeat over the stream that was `kept`, or over a new one if that has broken since.
+    /// Sends a heartbeat over the stream `kept`, or over a new one if that is missing or broken.
     async fn send_heartbeat(
         &mut self,
         kept: Option<Box<HeartbeatStream>>,
@@ -111,7 +111,7 @@ impl Connection {
             }
         };
         let answer: wire::Appended = wire::unpack(&answer)?;
-        // After any other answer the node ends the stream.
+        // After any other response the peer closes the stream.
         if let wire::Appended::Upto(last) = answer {
             self.saw(heartbeats.run, ballot, last);
             self.purpose = Purpose::Heartbeats(Some(heartbeats));
@@ -119,15 +119,15 @@ impl Connection {
         Ok(answer.into_result())
     }
 
-    /// A failed call. openraft retries a network error at once, many times, and backs off from what
-    /// it cannot reach: a call that failed is the latter.
+    /// Reports a failed call as `Unreachable`, from which openraft backs off. It would retry a network error at once,
+    /// many times.
     fn failed(&self, status: &Status) -> Rpc {
         self.pool.heed(status);
         RPCError::Unreachable(Unreachable::new(status))
     }
 
-    /// Waits for a while after a stream could not be begun. openraft's own pauses are in what it sends: who
-    /// refuses the connection is asked for nothing, and the next attempt would come at once, without end.
+    /// Backs off after a stream failed to open. openraft's own backoff is part of the request stream, which is never
+    /// polled if the connection is refused, so it would retry in a busy loop.
     async fn rest(&mut self) {
         const LEAST_MS: u64 = 10;
         const MOST_MS: u64 = 500;
@@ -159,7 +159,7 @@ impl Connection {
 impl RaftNetworkV2<TypeConfig> for Connection {
     type SnapshotData = SnapshotContent;
 
-    /// openraft only ever streams; one request is a stream of one.
+    /// Sends a stream of one request. openraft itself always uses `stream_append`.
     async fn append_entries(
         &mut self,
         request: AppendEntriesRequest<TypeConfig>,
@@ -189,7 +189,7 @@ impl RaftNetworkV2<TypeConfig> for Connection {
     {
         Box::pin(async move {
             if let Purpose::Heartbeats(kept) = &mut self.purpose {
-                // Taken: if nobody waits for the answer any more, the stream is not used again.
+                // Take the stream, so that it is not reused if this future is dropped before the response.
                 let kept = kept.take();
                 let Some(heartbeat) = input.next().await else {
                     return Ok(stream::empty().boxed());
@@ -200,10 +200,10 @@ impl RaftNetworkV2<TypeConfig> for Connection {
             }
             let pool = self.pool.clone();
             let awaited = pool.awaited(self.node);
-            // A request without entries tells of a commit.
+            // A request without entries only carries the commit index.
             let requests =
                 notice::with_entries(input, |request| request.entries.is_empty(), awaited);
-            // All of a stream are of one leader.
+            // All requests of a stream have the same ballot.
             let ballot = Arc::new(OnceLock::new());
             let of_stream = ballot.clone();
             let frames = requests.map(move |request| {
@@ -267,7 +267,7 @@ impl RaftNetworkV2<TypeConfig> for Connection {
         let aside = self.pool.environment.aside;
         let opened = aside.run(move || File::open(&file.path)).await.and_then(|opened| opened);
         let reader = opened.map_err(|error| {
-            // It may have been replaced by a newer one: openraft asks for the current one again.
+            // A newer snapshot may have replaced it. openraft then asks for the current one again.
             StreamingError::Network(NetworkError::new(&error))
         })?;
         let pieces = stream::unfold(reader, move |mut reader| async move {
@@ -276,7 +276,7 @@ impl RaftNetworkV2<TypeConfig> for Connection {
                 let count = (&mut reader).take(PIECE_BYTES as u64).read_to_end(&mut piece)?;
                 Ok::<_, std::io::Error>((count > 0).then_some((piece, reader)))
             });
-            // A read error ends the stream early, and the receiver finds the file cut.
+            // A read error ends the stream early, and the receiver detects a truncated file.
             let (piece, reader) = read.await.ok()?.ok()??;
             Some((Frame { body: piece.into() }, reader))
         });

@@ -11,14 +11,14 @@ use tonic::Status;
 
 use super::{Pool, pool::Traffic, wire};
 
-/// Bytes of a piece.
+/// Size of a chunk.
 const PIECE_BYTES: usize = 512 << 10;
-/// Longest wait for the next piece.
+/// Longest wait for the next chunk.
 const SILENCE_MAX: Duration = Duration::from_secs(30);
 
 pub(super) type Pieces = Pin<Box<dyn Stream<Item = Result<Frame, Status>> + Send>>;
 
-/// The bytes of a file.
+/// Streams a file in chunks.
 pub(super) async fn read(path: &std::path::Path) -> Result<Pieces, Status> {
     let file = match tokio::fs::File::open(path).await {
         Ok(file) => file,
@@ -37,7 +37,7 @@ pub(super) async fn read(path: &std::path::Path) -> Result<Pieces, Status> {
     Ok(Box::pin(pieces))
 }
 
-/// A file that comes from another node.
+/// A download from a peer.
 pub struct Fetch(tonic::Streaming<Frame>);
 
 impl Fetch {
@@ -57,10 +57,10 @@ impl Fetch {
         }
     }
 
-    /// The next piece; nothing after the last. What came is not checked.
+    /// Returns the next chunk, or `None` at the end. The content is not verified.
     ///
     /// # Errors
-    /// What broke, in a sentence.
+    /// A message, if the stream fails or stalls for 30 s.
     pub async fn next(&mut self) -> Result<Option<Bytes>, String> {
         match tokio::time::timeout(SILENCE_MAX, self.0.message()).await {
             Ok(Ok(piece)) => Ok(piece.map(|frame| frame.body)),

@@ -1,5 +1,5 @@
-//! A stream on which heartbeats go to one node, one after the other. To begin a stream for each would cost both nodes
-//! several times as much: there are seven of them a second, and the receiver checks who calls when a stream begins.
+//! A long-lived stream of heartbeats to one peer. A new stream per heartbeat would cost both nodes several times as
+//! much: there are seven a second, and the receiver authenticates each new stream.
 
 use proto::peer::{Frame, peer_client::PeerClient};
 use tokio::sync::mpsc;
@@ -8,17 +8,17 @@ use tonic::{Request, Status, Streaming, transport::Channel};
 
 use super::run_of;
 
-/// What the next heartbeat is sent on.
+/// An open heartbeat stream.
 pub(super) struct HeartbeatStream {
     heartbeats: mpsc::Sender<Frame>,
     answers: Streaming<Frame>,
-    /// The process that answers.
+    /// The id of the peer's process.
     pub(super) run: Option<u64>,
 }
 
 impl HeartbeatStream {
-    /// Begins one with a request that `greets` the node, and waits for the answer to the `first` heartbeat. That leaves
-    /// with the request: a node that is far away hears of its leader even when the answer comes too late.
+    /// Opens a stream with the request that `greets` builds, and waits for the response to the `first` heartbeat. That
+    /// heartbeat is sent with the request, so a distant follower receives it even if the response comes too late.
     pub(super) async fn begin(
         mut client: PeerClient<Channel>,
         greets: impl FnOnce(ReceiverStream<Frame>) -> Result<Request<ReceiverStream<Frame>>, Status>,
@@ -33,8 +33,8 @@ impl HeartbeatStream {
         Ok((begun, answer))
     }
 
-    /// Sends one and waits for its answer. Who does not wait to the end must not use the stream again: the next answer
-    /// would be the one before.
+    /// Sends a heartbeat and waits for its response. If this is cancelled, the stream must not be reused: the next call
+    /// would get this call's response.
     pub(super) async fn ask(&mut self, heartbeat: Frame) -> Result<Frame, Status> {
         self.heartbeats.send(heartbeat).await.map_err(|_| gone())?;
         self.answer().await
@@ -57,8 +57,8 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn the_first_heartbeat_leaves_with_the_request() {
-        // Nothing is sent: the request is looked at, and given up.
+    async fn first_heartbeat_is_sent_with_the_request() {
+        // Nothing is sent: the closure inspects the request and cancels it.
         let client = PeerClient::new(Endpoint::from_static("http://peer").connect_lazy());
         let first = Frame { body: "first".into() };
         let mut sent = None;

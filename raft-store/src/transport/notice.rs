@@ -1,5 +1,5 @@
-//! A leader tells its followers of each commit. While entries come one soon after the other, the next ones say it too, and
-//! no request is made for it alone: docs/adr/0016-what-profiles-took-out.md.
+//! Piggybacks the commit index on entries. While entries follow each other closely, the leader sends no separate
+//! request for each commit: docs/adr/0016-what-profiles-took-out.md.
 
 use std::{pin::Pin, sync::Arc, time::Duration};
 
@@ -9,18 +9,18 @@ use tokio::{
     time::{Instant, Sleep, sleep},
 };
 
-/// Entries that come this soon after those before them are taken to go on so, and a notice waits as long for the next.
-/// A follower may learn of a commit that much later.
+/// If two requests with entries are closer than this, a commit notice waits this long for the next request. A follower
+/// may learn of a commit that much later.
 const SOON: Duration = Duration::from_millis(5);
 
-/// Leaves out notices, which only tell of a commit, where another request comes soon enough to tell it too. None waits
-/// when `awaited` says that somebody at the follower does.
+/// Drops notices (requests that only carry the commit index) if another request follows soon enough. A notice is sent
+/// at once when `awaited` signals that a caller on the follower is waiting for it.
 pub(super) fn with_entries<T>(
     requests: impl Stream<Item = T> + Unpin,
     is_notice: fn(&T) -> bool,
     awaited: Arc<Notify>,
 ) -> impl Stream<Item = T> {
-    // When the last entries came, and whether that was soon after those before them.
+    // The last two fields: when entries were last sent, and whether that was soon after the previous ones.
     let begun = (requests.fuse(), awaited, Box::pin(sleep(SOON)), None::<Instant>, false);
     stream::unfold(begun, move |state| async move {
         let (mut requests, awaited, mut timer, mut last, mut busy) = state;
@@ -42,8 +42,8 @@ pub(super) fn with_entries<T>(
     })
 }
 
-/// Waits for so long. To set a timer that is due before all others wakes a thread, so one that is set already is not set
-/// anew for each entry, but when it has gone off too early.
+/// Sleeps for `time`. Setting a timer that expires before all others wakes a thread, so a running timer is not reset
+/// for each entry, only after it has fired too early.
 async fn wait(mut timer: Pin<&mut Sleep>, time: Duration) {
     let until = Instant::now() + time;
     while Instant::now() < until {
@@ -61,8 +61,8 @@ mod tests {
 
     use super::*;
 
-    /// What happens at which millisecond, and what is sent then: `e` are entries, `n` is a notice, and at `w` somebody
-    /// begins to wait.
+    /// Checks the requests sent for the given inputs, both by millisecond. `e`: entries. `n`: a notice. `w`: a caller
+    /// starts waiting.
     async fn check(happens: &[(u64, char)], sent: &[(u64, char)]) {
         let begun = Instant::now();
         let (requests, receiver) = mpsc::channel(1);
@@ -85,21 +85,21 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_notice_waits_only_where_entries_come_soon() {
-        // Nothing goes on: it is told at once.
+    async fn commit_notice_is_delayed_only_during_bursts() {
+        // Low load: notices are sent at once.
         let seldom = [(0, 'e'), (1, 'n'), (50, 'e'), (51, 'n')];
         check(&seldom, &seldom).await;
-        // One after the other, and then no more: the last notice is told by itself.
+        // A burst: its last notice is sent separately, after the delay.
         let row =
             [(0, 'e'), (1, 'n'), (2, 'e'), (3, 'n'), (4, 'e'), (5, 'n'), (50, 'e'), (51, 'n')];
         let fewer = [(0, 'e'), (1, 'n'), (2, 'e'), (4, 'e'), (10, 'n'), (50, 'e'), (51, 'n')];
         check(&row, &fewer).await;
-        // Somebody waits: before it, or while it waits itself.
+        // A caller starts waiting, before the notice or during its delay.
         let waits =
             [(0, 'e'), (1, 'e'), (2, 'w'), (3, 'n'), (4, 'e'), (5, 'n'), (6, 'w'), (9, 'e')];
         let told = [(0, 'e'), (1, 'e'), (3, 'n'), (4, 'e'), (6, 'n'), (9, 'e')];
         check(&waits, &told).await;
-        // The end comes: nothing is waited for.
+        // The input ends: no delay.
         let ends = [(0, 'e'), (2, 'e'), (3, 'n')];
         check(&ends, &ends).await;
     }

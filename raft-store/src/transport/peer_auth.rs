@@ -1,4 +1,4 @@
-//! Who may call, and as what.
+//! Authenticates peers and checks that they may take part.
 
 use std::{
     collections::BTreeMap,
@@ -21,7 +21,7 @@ use crate::{
 
 pub(super) struct PeerAuth {
     core: Arc<Core>,
-    /// The newest process of each node that has called.
+    /// The highest boot count seen from each peer.
     boots: Mutex<BTreeMap<NodeId, u64>>,
 }
 
@@ -30,7 +30,7 @@ impl PeerAuth {
         PeerAuth { core, boots: Mutex::default() }
     }
 
-    /// Checks who calls: the certificate, the header, and that both mean the same member.
+    /// Authenticates the caller: its certificate and its header must identify the same member.
     pub(super) fn caller<T>(&self, request: &Request<T>) -> Result<NodeId, Status> {
         let me = &self.core.me;
         let denied = |what: &str| Status::permission_denied(what.to_owned());
@@ -49,7 +49,7 @@ impl PeerAuth {
             return Err(Status::unimplemented("there is only group 0"));
         }
         let view = self.core.views.borrow().clone();
-        // While Raft still counts it, its vote may be needed to let it go.
+        // A removed node is accepted while it is still a Raft member: its vote may be needed to commit its removal.
         if view.state.is_removed(node) && !view.members.peers.contains_key(&node) {
             let mut status = denied("the node was removed from the cluster");
             status.metadata_mut().insert(REMOVED, MetadataValue::from_static("1"));
@@ -60,7 +60,7 @@ impl PeerAuth {
         {
             return Err(denied("the node's data directory is not the one it joined with"));
         }
-        // Who has just joined knows nothing yet, not even which epoch it is.
+        // A node that has just joined has no state yet, so it does not know the epoch.
         let (mine, fresh) = (u32::from(view.state.epoch), view.state.cluster.is_none());
         let joined = header.epoch < mine && view.state.nodes.contains_key(&node);
         if header.epoch != mine && !fresh && !joined {
@@ -75,11 +75,11 @@ impl PeerAuth {
         Ok(node)
     }
 
-    /// The same, and that neither the caller nor this node has forgotten what it acknowledged.
+    /// Like `caller`, and checks that neither side has lost acknowledged data.
     pub(super) fn greeted<T>(&self, request: &Request<T>) -> Result<NodeId, Status> {
         let node = self.caller(request)?;
         let greeting = request.metadata().get_bin(GREETING).and_then(|it| it.to_bytes().ok());
-        // Older programs send none.
+        // Older releases do not send it.
         let greeting = greeting.and_then(|bytes| codec::decode::<Greeting>(&bytes).ok());
         match greeting.map_or(Ok(()), |greeting| self.core.pool.witness.meet(node, &greeting)) {
             Ok(()) => Ok(node),
@@ -94,7 +94,7 @@ impl PeerAuth {
         }
     }
 
-    /// The same, and that this node may acknowledge something.
+    /// Like `greeted`, and checks that this node may vote and acknowledge entries.
     pub(super) fn member<T>(&self, request: &Request<T>) -> Result<NodeId, Status> {
         let node = self.greeted(request)?;
         self.core.pool.witness.takes_part().map_err(Status::failed_precondition)?;
@@ -102,7 +102,7 @@ impl PeerAuth {
     }
 }
 
-/// Whose connection it is.
+/// Returns the node id from the connection's client certificate.
 fn identify<T>(request: &Request<T>, cluster: ClusterId) -> Result<NodeId, String> {
     #[cfg(feature = "simulation")]
     if let Some(caller) = request.extensions().get::<crate::simulation::Caller>() {

@@ -1,4 +1,4 @@
-//! Bytes to and fro between two nodes, for what a driver of one has to say to a driver of the other.
+//! Tunnels a byte stream between the drivers of two nodes.
 
 use std::time::Duration;
 
@@ -11,12 +11,13 @@ use tonic::{Code, Streaming};
 
 use super::{Pool, pool::Traffic};
 
-/// Bytes that wait in each direction.
+/// Buffer size in each direction.
 const WAITING_BYTES_MAX: usize = 64 << 10;
-/// Longest wait for the other node to take the connection.
+/// Longest wait for the peer to accept the connection.
 const PATIENCE: Duration = Duration::from_secs(5);
 
-/// An end for somebody here, where to write what comes for it, and what it says. All of it ends with that end.
+/// Returns the local end, a writer for the data from the peer, and the frames to send to the peer. Dropping the local
+/// end closes the other two.
 pub(super) fn pipe() -> (DuplexStream, WriteHalf<DuplexStream>, impl Stream<Item = Frame>) {
     let (end, inner) = tokio::io::duplex(WAITING_BYTES_MAX);
     let (said, coming) = tokio::io::split(inner);
@@ -28,7 +29,7 @@ pub(super) fn pipe() -> (DuplexStream, WriteHalf<DuplexStream>, impl Stream<Item
     (end, coming, frames)
 }
 
-/// Writes what comes from the other node, until either side has ended.
+/// Copies data from the peer to the local end, until either side closes.
 pub(super) async fn pour(mut coming: Streaming<Frame>, mut into: WriteHalf<DuplexStream>) {
     while let Ok(Some(frame)) = coming.message().await {
         if into.write_all(&frame.body).await.is_err() {

@@ -1,4 +1,4 @@
-//! Connections to other nodes, and what is said with each request.
+//! Connections to peers, and the metadata sent with each request.
 
 use std::{
     collections::BTreeMap,
@@ -23,11 +23,11 @@ use super::{FORGOT, GREETING, HEADER, MESSAGE_BYTES_MAX, Me, REMOVED};
 use crate::{environment::Environment, types::TypeConfig, view::View, witness::Witness};
 
 const CONNECT_TIMEOUT: Duration = Duration::from_millis(1_000);
-/// How soon a connection to a dead peer is noticed: streams of entries wait without a deadline.
+/// Keepalives detect a dead peer, since replication streams have no deadline.
 const KEEPALIVE_INTERVAL: Duration = Duration::from_millis(1_000);
 const KEEPALIVE_TIMEOUT: Duration = Duration::from_millis(2_000);
 
-/// What a connection carries. Files have one of their own: heartbeats must not wait behind them.
+/// The kind of traffic on a connection. Files have their own, so that they do not delay heartbeats.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Traffic {
     Raft,
@@ -41,9 +41,9 @@ pub(crate) struct Pool {
     channels: Mutex<BTreeMap<(NodeId, Traffic), (String, Channel)>>,
     /// Becomes true when a peer says that this node was removed.
     pub(crate) removed: watch::Sender<bool>,
-    /// The newest entry of which anybody was told, as a leader's followers are, that it is committed.
+    /// The highest commit index that this node has sent to any follower.
     told: AtomicU64,
-    /// For each node, what is notified when somebody there waits for what has been committed.
+    /// By peer: notified when a caller there is waiting for the commit index.
     awaited: Mutex<BTreeMap<NodeId, Arc<Notify>>>,
     views: watch::Receiver<Arc<View>>,
     pub(crate) witness: Arc<Witness>,
@@ -62,7 +62,7 @@ impl Pool {
         Pool { me, environment, channels, removed, told, awaited, views, witness }
     }
 
-    /// Where a node is reached: as it reported last, else as it joined.
+    /// Returns a peer's address: the one that it last reported, or else the one with which it joined.
     pub(crate) fn address(&self, node: NodeId) -> Option<String> {
         let view = self.views.borrow();
         let reported = view.state.nodes.get(&node).map(|member| member.peer_address.clone());
@@ -120,7 +120,8 @@ impl Pool {
         request
     }
 
-    /// A request that also says how far this node had got, and what it remembers of the other.
+    /// Like `request`, and adds this node's progress at startup and the last acknowledgement that it knows from the
+    /// peer.
     pub(crate) fn greet<T>(&self, node: NodeId, body: T) -> Request<T> {
         let mut request = self.request(node, body);
         let greeting = codec::encode(&self.witness.greeting(node));
@@ -128,26 +129,25 @@ impl Pool {
         request
     }
 
-    /// The index of the newest entry of which this node has told anybody that it is committed. Others may have applied it
-    /// before this one does.
+    /// Returns the highest commit index that this node has sent. Followers may apply that entry before this node does.
     pub(crate) fn told(&self) -> u64 {
         self.told.load(Ordering::SeqCst)
     }
 
-    /// Takes note of what is about to be told.
+    /// Records the commit index of a request. Must be called before sending it.
     pub(super) fn tells(&self, request: &AppendEntriesRequest<TypeConfig>) {
         if let Some(committed) = &request.leader_commit {
             self.told.fetch_max(committed.index, Ordering::SeqCst);
         }
     }
 
-    /// What is to be notified when somebody at `node` waits for what has been committed.
+    /// Returns the signal that a caller on `node` is waiting for the commit index.
     pub(super) fn awaited(&self, node: NodeId) -> Arc<Notify> {
         let mut awaited = self.awaited.lock().unwrap_or_else(PoisonError::into_inner);
         awaited.entry(node).or_default().clone()
     }
 
-    /// Takes note of what a refusal says about us.
+    /// Checks whether a refusal says that this node was removed or has lost acknowledged data.
     pub(crate) fn heed(&self, status: &Status) {
         if status.metadata().contains_key(REMOVED) {
             self.removed.send_replace(true);

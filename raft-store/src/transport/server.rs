@@ -1,4 +1,4 @@
-//! Calls from other nodes.
+//! Incoming RPCs from peers.
 
 use std::{
     fs::File,
@@ -43,7 +43,7 @@ pub(crate) async fn serve(
     listener::serve(listener, tls, routes(core), Limits::default(), stop).await;
 }
 
-/// What other nodes may call.
+/// Returns the routes of the peer service.
 pub(crate) fn routes(core: Arc<Core>) -> tonic::service::Routes {
     let service =
         Service { peer_auth: PeerAuth::new(core.clone()), core, received: AtomicU64::new(0) };
@@ -60,7 +60,7 @@ struct Service {
 }
 
 impl Service {
-    /// An answer to Raft: it says which process gives it.
+    /// Builds a response to a Raft request, with the id of this process.
     fn answer<T>(&self, body: T) -> Response<T> {
         let mut response = Response::new(body);
         let run = MetadataValue::from(self.core.pool.witness.run);
@@ -68,7 +68,7 @@ impl Service {
         response
     }
 
-    /// Writes the pieces of a snapshot to a file of its own.
+    /// Writes the chunks of a snapshot to a new temporary file and syncs it.
     async fn receive(&self, mut pieces: Streaming<Frame>) -> Result<Received, Status> {
         let number = self.received.fetch_add(1, Ordering::Relaxed);
         let received = Received(self.core.folders.snapshots.join(format!("received-{number}.tmp")));
@@ -87,7 +87,7 @@ impl Service {
     }
 }
 
-/// A file that came over the network; it goes with this, unless it was given its name.
+/// A received file. It is deleted on drop, unless it has been renamed.
 struct Received(PathBuf);
 
 impl Drop for Received {
@@ -110,8 +110,8 @@ impl Peer for Service {
     ) -> Result<Response<Self::AppendStream>, Status> {
         self.peer_auth.member(&request)?;
         let witness = self.core.pool.witness.clone();
-        // A frame that cannot be read ends the stream; the sender then tries anew. So does it when this node finds out
-        // that it has forgotten something: it acknowledges no more.
+        // End the stream at an unreadable frame; the sender then retries. Also end it when this node learns that it has
+        // lost data, so that it acknowledges nothing more.
         let requests = request.into_inner().scan((), move |(), frame| {
             let request = frame
                 .ok()
@@ -166,8 +166,8 @@ impl Peer for Service {
             && confirm::holds(&*self.core.log, first.ballot)
             && self.core.log.index().has(at)
         {
-            // It came late, and entries overtook it. openraft would go back to where it ends, and panics in a debug
-            // build. What is said to be here must be on the disk.
+            // The snapshot arrived late, and the log already contains its last entry. openraft would go back to that
+            // entry, and panics in a debug build. Sync the log instead: what is acknowledged must be on disk.
             self.core.log.write_durably(Vec::new()).await.map_err(fatal)?;
             return Ok(self.answer(wire::pack(&first.ballot)));
         }
@@ -199,7 +199,7 @@ impl Peer for Service {
             return Err(Status::permission_denied("a node speaks for itself and for its clients"));
         }
         let proposed = self.core.propose_here(propose).await;
-        // Who asked there for the next thing has seen this one.
+        // The caller waits for this commit, so send it the commit index without delay.
         self.core.pool.awaited(caller).notify_one();
         Ok(Response::new(wire::pack(&proposed)))
     }
@@ -225,7 +225,7 @@ impl Peer for Service {
             let wire::Confirm { number, ballot } = wire::unpack(&question?)?;
             Ok(wire::pack(&wire::Confirmed { number, holds: confirm::holds(&*log, ballot) }))
         });
-        // A node that stops waits for nobody's next question.
+        // End the stream when Raft stops, so that shutdown does not wait for the next request.
         let core = self.core.clone();
         let answers = answers.take_until(async move { core.stopped().await });
         Ok(Response::new(Box::pin(answers)))

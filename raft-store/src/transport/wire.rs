@@ -167,7 +167,7 @@ impl TransferLeader {
     }
 }
 
-/// A command on its way to the leader, who stamps the time.
+/// A command forwarded to the leader, which adds the timestamps.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Propose {
@@ -175,26 +175,27 @@ pub(crate) struct Propose {
     pub(crate) request: Option<Request>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) trace: Option<Trace>,
-    /// The ballot of the only leader that may take it, since protocol 5: what is lost with a leader is not done later.
+    /// The ballot of the only leader that may append it, so that an attempt lost with one leader is not executed by a
+    /// later one. Since protocol 5.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) only_by: Option<Ballot>,
     pub(crate) command: Command,
 }
 
-/// What became of a command.
+/// The outcome of a proposal.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) enum Proposed {
     Accepted(Outcome),
     Rejected(Rejected),
-    /// It was not done; somebody else may do it.
+    /// Not executed. Holds the leader to try instead, if known.
     NotLeader(Option<NodeId>),
-    /// It was not done, and cannot be at present.
+    /// Not executed, and currently not possible.
     Unavailable(String),
-    /// It may have been done.
+    /// Possibly executed.
     Unknown(String),
 }
 
-/// Whether a node has promised itself to nobody after a ballot.
+/// Asks whether a node's vote is still `ballot`.
 #[derive(Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Confirm {
@@ -202,16 +203,16 @@ pub(crate) struct Confirm {
     pub(crate) ballot: Ballot,
 }
 
-/// The answer.
+/// The response to `Confirm`.
 #[derive(Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Confirmed {
-    /// Of the question.
+    /// The number of the request.
     pub(crate) number: u64,
     pub(crate) holds: bool,
 }
 
-/// From which entry on a read is linearizable.
+/// The response to a request for a read index.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) enum ReadFrom {
     Entry(Option<Position>),

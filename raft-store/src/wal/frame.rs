@@ -5,11 +5,11 @@
 //!  magic    length   sequence number  previous crc   crc         payload, padded to 8 bytes
 //! ```
 //!
-//! The sequence number and the checksum of the frame before tell a frame of this log from one that
-//! an earlier use of the file left behind. Numbers are little-endian.
+//! The sequence number and the previous frame's checksum distinguish a current frame from a stale one in a reused file.
+//! Numbers are little-endian.
 //!
-//! Each checksum begins with the log's seal, a random number that is in the directory's marker: entries
-//! hold text that clients chose, and none of it can look like a frame.
+//! Each checksum is seeded with the log's seal, a random number in the directory's marker. So text that clients put
+//! into entries cannot pass for a frame.
 
 use std::num::NonZeroU32;
 
@@ -17,21 +17,21 @@ use super::Record;
 
 pub(super) const HEADER_BYTES: usize = 24;
 const ALIGNMENT: usize = 8;
-/// Of a frame without a seal, as all were before protocol 5.
+/// Magic of an unsealed frame, the only kind before protocol 5.
 const PLAIN: u32 = u32::from_le_bytes(*b"NCF1");
 pub(super) const SEALED: u32 = u32::from_le_bytes(*b"NCF2");
-/// Longest payload that is written and believed.
+/// Longest valid payload, for writing and reading.
 pub(super) const PAYLOAD_BYTES_MAX: usize = 64 << 20;
 
-/// Which frames are the log's.
+/// Determines which frames are valid in this log.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Key {
     pub(super) seal: Option<NonZeroU32>,
-    /// Whether a frame without a seal may be: not after the first that has one.
+    /// Whether unsealed frames are valid. False after the first sealed one.
     pub(super) plain: bool,
 }
 
-/// Where a frame stands in the sequence.
+/// Chains a frame to the previous one.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct Link {
     /// The number of the next frame.
@@ -40,9 +40,9 @@ pub(super) struct Link {
     pub(super) crc: u32,
 }
 
-/// What stands at some place.
+/// The result of decoding at some offset.
 pub(super) enum Found {
-    /// A whole frame: its records, its length with header and padding, and what follows on it.
+    /// A valid frame. `bytes` includes header and padding; `next` is the link for the following frame.
     Whole {
         records: Vec<Record>,
         bytes: usize,
@@ -51,13 +51,13 @@ pub(super) enum Found {
         sequence: u64,
         sealed: bool,
     },
-    /// A frame that is whole but says what this program does not know.
+    /// A frame with a valid checksum and records that this release cannot decode.
     Unknown { sequence: u64 },
-    /// No whole frame.
+    /// No valid frame.
     Nothing,
 }
 
-/// The bytes of a frame with `records`, and the link after it.
+/// Encodes `records` as a frame. Also returns the link for the next frame.
 pub(super) fn encode(records: &[Record], link: Link, seal: Option<NonZeroU32>) -> (Vec<u8>, Link) {
     let weight_bytes = records.iter().map(Record::weight_bytes).sum::<usize>();
     let mut bytes = Vec::with_capacity(HEADER_BYTES + weight_bytes + ALIGNMENT);
@@ -82,7 +82,7 @@ pub(super) fn encode(records: &[Record], link: Link, seal: Option<NonZeroU32>) -
     (bytes, Link { sequence: link.sequence + 1, crc })
 }
 
-/// The checksum of a frame's bytes without padding: all but the checksum itself.
+/// Computes the checksum of an unpadded frame, skipping the checksum field.
 fn checksum(frame: &[u8], seal: Option<NonZeroU32>) -> u32 {
     let mut hasher = crc32fast::Hasher::new_with_initial(seal.map_or(0, NonZeroU32::get));
     hasher.update(&frame[..20]);
@@ -94,7 +94,7 @@ fn u32_of(length: usize) -> u32 {
     u32::try_from(length).expect("a group commit is far below 4 GiB")
 }
 
-/// Looks at the beginning of `bytes`.
+/// Decodes the frame at the start of `bytes`.
 pub(super) fn decode(bytes: &[u8], key: Key) -> Found {
     let word = |at: usize| -> Option<u32> {
         Some(u32::from_le_bytes(bytes.get(at..at + 4)?.try_into().ok()?))
@@ -138,13 +138,12 @@ pub(crate) fn records(mut payload: &[u8]) -> Option<Vec<Record>> {
     Some(records)
 }
 
-/// Whether there is a whole frame anywhere in `bytes`.
+/// Whether `bytes` contains a valid unsealed frame anywhere.
 pub(crate) fn is_any(bytes: &[u8]) -> bool {
     find_later(bytes, 0, 0, Key { seal: None, plain: true }).is_some()
 }
 
-/// The offset of the first whole frame at or after `from` whose sequence number is at least
-/// `sequence`.
+/// Returns the offset of the first valid frame at or after `from` whose sequence number is at least `sequence`.
 pub(super) fn find_later(bytes: &[u8], from: usize, sequence: u64, key: Key) -> Option<usize> {
     let mut at = from.next_multiple_of(ALIGNMENT);
     while at + HEADER_BYTES <= bytes.len() {
@@ -188,7 +187,7 @@ mod tests {
     }
 
     #[test]
-    fn a_frame_of_another_log_is_none() {
+    fn frame_of_another_log_is_invalid() {
         let (plain, _) = encode(&[ballot(1)], Link::default(), None);
         let (sealed, _) = encode(&[ballot(1)], Link::default(), SEAL);
         let reads = |bytes: &[u8], key| matches!(decode(bytes, key), Found::Whole { .. });

@@ -1,4 +1,4 @@
-//! What the log says, in memory: entries stay here until they are purged.
+//! The log's content in memory. Entries stay here until they are purged.
 
 use std::collections::BTreeMap;
 
@@ -14,15 +14,15 @@ pub(crate) struct Index {
     pub(crate) ballot: Option<Ballot>,
     pub(crate) purged: Option<Position>,
     pub(crate) committed: Option<Position>,
-    /// What others have acknowledged.
+    /// The known acknowledgements of the voters.
     pub(crate) remembered: Memory,
     entries: BTreeMap<u64, LogEntry>,
-    /// Of all of them.
+    /// Approximate size of all entries.
     bytes: usize,
 }
 
 impl Index {
-    /// Takes one record into account.
+    /// Applies one record.
     pub(crate) fn note(&mut self, record: &Record) {
         match record {
             Record::Checkpoint { ballot, purged, committed, remembered } => {
@@ -33,7 +33,7 @@ impl Index {
                     self.purge(*purged);
                 }
             }
-            // A checkpoint may tell of a purge whose own record comes after these entries.
+            // A checkpoint may include a purge whose own record comes after these entries.
             Record::Entry(entry) if self.purged.is_some_and(|p| entry.at.index <= p.index) => {}
             Record::Entry(entry) => {
                 self.bytes += entry.bytes();
@@ -62,12 +62,12 @@ impl Index {
         self.bytes -= gone.into_iter().map(|entry| entry.bytes()).sum::<usize>();
     }
 
-    /// About as many bytes as its entries take.
+    /// Returns the approximate size of all entries.
     pub(crate) fn bytes(&self) -> usize {
         self.bytes
     }
 
-    /// The newest entry that must go for those after it to take so many bytes at most; none if all may stay.
+    /// Returns the index to purge up to, so that at most `bytes_max` remain. `None` if all entries fit.
     pub(crate) fn beyond(&self, bytes_max: usize) -> Option<u64> {
         let mut bytes = 0;
         let newest_first = self.entries.values().rev();
@@ -78,12 +78,12 @@ impl Index {
         beyond.next().map(|entry| entry.at.index)
     }
 
-    /// The newest entry, or what was purged when none is left.
+    /// Returns the position of the last entry, or of the last purged one if the log is empty.
     pub(crate) fn last(&self) -> Option<Position> {
         self.entries.values().next_back().map(|entry| entry.at).or(self.purged)
     }
 
-    /// Whether this very entry is in it, and was not purged.
+    /// Whether the log contains an unpurged entry with exactly this log id.
     pub(crate) fn has(&self, at: Position) -> bool {
         self.entries.get(&at.index).is_some_and(|entry| entry.at == at)
     }
@@ -93,7 +93,7 @@ impl Index {
         self.entries.range(from..upto.max(from)).map(|(_, entry)| entry)
     }
 
-    /// The first index that is missing between what was purged, or the beginning, and the newest entry.
+    /// Returns the first missing index between the last purged entry (or the start) and the last entry.
     pub(crate) fn hole(&self) -> Option<u64> {
         let first = self.purged.map_or(0, |purged| purged.index + 1);
         (first..)

@@ -1,4 +1,4 @@
-//! Reading the log back.
+//! Reads the log at startup.
 
 use std::{num::NonZeroU32, path::Path};
 
@@ -9,14 +9,14 @@ use super::{
 };
 use crate::error::DamageError;
 
-/// Where writing goes on.
+/// The position at which writing resumes.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Tail {
     /// The newest segment; 0 when there is none.
     pub(super) segment: u64,
-    /// The beginning of its last whole frame.
+    /// Offset of its last valid frame.
     pub(super) last: u64,
-    /// The end of its last whole frame.
+    /// Offset after its last valid frame.
     pub(super) end: u64,
     pub(super) link: Link,
 }
@@ -26,8 +26,8 @@ pub(super) struct Recovered {
     pub(super) tail: Tail,
 }
 
-/// Reads every segment. A broken end of the newest frame is cut: it was never acknowledged, since
-/// nothing was written after it. Anything else that is broken is damage.
+/// Reads every segment. A broken last frame is discarded: nothing follows it, so it counts as a torn write that was
+/// never acknowledged. Any other broken frame is damage.
 pub(super) fn recover(
     directory: &Path,
     seal: Option<NonZeroU32>,
@@ -36,7 +36,7 @@ pub(super) fn recover(
     let mut index = Index::default();
     let mut tail = Tail::default();
     let mut key = Key { seal, plain: true };
-    // The sequence number of the first frame that is there.
+    // The sequence number of the first frame found.
     let mut begun = None;
     for number in &numbers {
         let path = segment::path(directory, *number);
@@ -56,7 +56,7 @@ pub(super) fn recover(
                     return Err(damaged(at, "the oldest segment does not begin with a checkpoint"));
                 }
             } else if sequence < tail.link.sequence {
-                // Left behind by an earlier use of the file.
+                // A stale frame in a reused file.
                 break;
             } else if sequence > tail.link.sequence || previous_crc != tail.link.crc {
                 return Err(damaged(at, "a frame before this one is missing"));
@@ -80,7 +80,7 @@ pub(super) fn recover(
                 "a frame has a seal that the directory's marker does not have",
             ));
         }
-        // While nothing whole was read, any whole frame further on shows that the beginning is lost.
+        // If no frame has been read yet, any later valid frame shows that the start of the log is lost.
         let wanted = if begun.is_some() { tail.link.sequence } else { 0 };
         if let Some(later) = frame::find_later(&bytes, at, wanted, key) {
             let what = format!("a broken frame is followed by a whole one at byte {later}");
@@ -97,7 +97,7 @@ pub(super) fn recover(
     if let Some(missing) = index.hole() {
         return inconsistent(format!("entry {missing} is missing from the log"));
     }
-    // Segments go when what they hold was purged, and not before.
+    // Segments are removed only after a purge.
     if begun > Some(0) && index.purged.is_none() {
         return inconsistent("the log's first segment is missing".to_owned());
     }

@@ -1,4 +1,4 @@
-//! Segment files: `0000000000000001.wal` and so on, and spares that wait to become one.
+//! Segment files (`0000000000000001.wal` and so on), and spare files kept for reuse.
 
 use std::{
     fs::{File, OpenOptions},
@@ -11,7 +11,7 @@ use std::{
 pub(super) struct Segment {
     pub(super) number: u64,
     pub(super) file: File,
-    /// Where the next frame goes.
+    /// Offset of the next frame.
     pub(super) end: u64,
     pub(super) capacity: u64,
 }
@@ -47,14 +47,14 @@ pub(super) fn sync_directory(directory: &Path) -> io::Result<()> {
     File::open(directory)?.sync_all()
 }
 
-/// Opens the segment `number` to go on writing at `end`.
+/// Opens the segment `number` to resume writing at `end`.
 pub(super) fn open(directory: &Path, number: u64, end: u64) -> io::Result<Segment> {
     let file = OpenOptions::new().read(true).write(true).open(path(directory, number))?;
     let capacity = file.metadata()?.len();
     Ok(Segment { number, file, end, capacity })
 }
 
-/// Makes the segment `number`, from a spare if there is one that is long enough.
+/// Creates the segment `number`, reusing a spare file if one is large enough.
 pub(super) fn create(directory: &Path, number: u64, capacity: u64) -> io::Result<Segment> {
     let target = path(directory, number);
     let spare = spares(directory)?
@@ -75,7 +75,7 @@ pub(super) fn create(directory: &Path, number: u64, capacity: u64) -> io::Result
     open(directory, number, 0)
 }
 
-/// Takes a purged segment out of the log: kept as a spare if it is of the usual size and few are.
+/// Removes a purged segment from the log. Keeps up to two of the standard size as spares.
 pub(super) fn retire(directory: &Path, number: u64, capacity: u64) -> io::Result<()> {
     const SPARES_MAX: usize = 2;
     let file = path(directory, number);

@@ -1,4 +1,4 @@
-//! The thread that writes.
+//! The log's writer thread.
 
 use std::{
     collections::BTreeMap,
@@ -25,15 +25,14 @@ use crate::metrics;
 /// Whether a write is on the disk before it is acknowledged.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SyncPolicy {
-    /// It is.
+    /// Every write is synced first.
     Always,
-    /// It is not: acknowledged writes are lost when the power goes. Only for the test that shows
-    /// that the power-cut test would notice.
+    /// No sync: a power loss loses acknowledged writes. Only used to show that the power-cut test detects this.
     #[cfg(debug_assertions)]
     NeverForTests,
 }
 
-/// Most bytes of one group commit; more waits for the next.
+/// Soft size limit of a group commit. Further writes go into the next one.
 const FRAME_BYTES_SOFT: usize = 8 << 20;
 /// Most writes of one group commit.
 const WRITES_MAX: usize = 4096;
@@ -44,7 +43,7 @@ pub(super) struct Writer {
     segment: Segment,
     link: Link,
     index: Arc<RwLock<Index>>,
-    /// The newest entry that each older segment holds.
+    /// By older segment: an upper bound of the entry indexes in it.
     older: BTreeMap<u64, u64>,
     failed: bool,
     syncs: telemetry::series::Histogram,
@@ -54,7 +53,7 @@ pub(super) struct Writer {
 }
 
 impl Writer {
-    /// Goes on at `tail`.
+    /// Resumes writing at `tail`.
     pub(super) fn open(
         directory: &Path,
         options: WalOptions,
@@ -66,10 +65,10 @@ impl Writer {
         let older: BTreeMap<u64, u64> = segment::list(directory)?
             .into_iter()
             .filter(|number| *number < tail.segment)
-            // Which entries they hold is not read again: they go when all is purged up to here.
+            // Their entries are not read again. They are retired once the log is purged up to its current end.
             .map(|number| (number, last.map_or(0, |last| last.index)))
             .collect();
-        // Segments after the tail hold no frame: a crash came between making and using them.
+        // Segments after the tail contain no frame: the node crashed between creating and using them.
         for number in segment::list(directory)? {
             if number > tail.segment {
                 segment::retire(directory, number, options.segment_bytes)?;
@@ -95,9 +94,9 @@ impl Writer {
             written: metrics::WRITTEN.of::<&str>([]),
             seal,
         };
-        // What a crashed process wrote may be in the page cache only, and after a failed sync the
-        // kernel takes it for clean; from here on it counts as acknowledged. So the last frame,
-        // the only one that can be unsynced, is written again.
+        // A crashed process's last write may be only in the page cache, and after a failed sync the kernel marks those
+        // pages clean. From now on that write counts as acknowledged. So rewrite and sync the last frame, the only one
+        // that can be unsynced.
         writer.rewrite(tail)?;
         if fresh {
             let checkpoint = writer.checkpoint();
@@ -114,7 +113,7 @@ impl Writer {
         self.segment.file.sync_data()
     }
 
-    /// Writes until the last sender is gone.
+    /// Writes until all senders are dropped.
     pub(super) fn run(mut self, writes: &mpsc::Receiver<Write>) {
         while let Ok(first) = writes.recv() {
             let mut batch = gather(first, writes);
@@ -142,7 +141,7 @@ impl Writer {
         result
     }
 
-    /// Writes a batch: one frame, or several when a single write carries very much.
+    /// Writes a batch as one frame, or as several if it is large.
     fn write(&mut self, batch: &mut [Write]) -> io::Result<()> {
         let records = batch.iter_mut().flat_map(|write| std::mem::take(&mut write.records));
         let records: Vec<Record> = records.collect();
@@ -160,7 +159,7 @@ impl Writer {
         self.retire_purged(&records)
     }
 
-    /// The slowest sync, milliseconds; whoever looks sets it back.
+    /// Returns the shared duration of the slowest sync, ms. Its reader resets it.
     pub(super) fn slowest_ms(&self) -> Arc<AtomicU32> {
         self.slowest_ms.clone()
     }
@@ -195,7 +194,7 @@ impl Writer {
         Ok(())
     }
 
-    /// Begins the next segment, long enough for a frame of `bytes`.
+    /// Starts the next segment, large enough for a frame of `bytes`.
     fn rotate(&mut self, bytes: u64) -> io::Result<()> {
         const CHECKPOINT_BYTES: u64 = 1024;
         let last = self.index.read().unwrap_or_else(PoisonError::into_inner).last();
@@ -205,8 +204,8 @@ impl Writer {
         Ok(())
     }
 
-    /// What earlier segments say besides entries. The index may be ahead of the disk: everything in
-    /// it that is, is in a write that comes right after, in the same order.
+    /// Returns a checkpoint of the log's state, except for entries. The index may be ahead of the disk, but only by
+    /// writes that follow immediately, in the same order.
     fn checkpoint(&self) -> Record {
         let index = self.index.read().unwrap_or_else(PoisonError::into_inner);
         Record::Checkpoint {
@@ -217,7 +216,7 @@ impl Writer {
         }
     }
 
-    /// Gives up segments all of whose entries are purged.
+    /// Retires the segments whose entries are all purged.
     fn retire_purged(&mut self, records: &[Record]) -> io::Result<()> {
         let purged = records.iter().filter_map(|record| match record {
             Record::Purge(upto) => Some(upto.index),
@@ -240,7 +239,7 @@ impl Writer {
     }
 }
 
-/// All that waits, up to the bounds of one group commit.
+/// Collects queued writes, up to the limits of one group commit.
 fn gather(first: Write, writes: &mpsc::Receiver<Write>) -> Vec<Write> {
     let weight = |write: &Write| write.records.iter().map(Record::weight_bytes).sum::<usize>();
     let mut bytes = weight(&first);

@@ -1,4 +1,4 @@
-//! What goes wrong: lost leaders, removed nodes, strangers, damaged disks.
+//! Failures: lost leaders, removed nodes and damaged data directories.
 
 use domain::{envelope::Command, node::NodeCommand, principal::Principal};
 use novacron_raft_store::{Consistency, ProposeError, StoreError, Timing};
@@ -11,12 +11,12 @@ async fn a_lost_leader_is_replaced() {
     create(&cluster.leader().await, "before", 1).await.unwrap();
     let leader = cluster.leader().await.node();
     cluster.stop(leader).await;
-    // The survivors are asked at once: they retry until there is a new leader.
+    // Propose at once: the survivor retries until there is a new leader.
     let survivor = cluster.running.values().next().unwrap().clone();
     let (after, taken) =
         tokio::join!(create(&survivor, "after", 2), create(&survivor, "before", 3));
     after.unwrap();
-    // What was lost with the leader is not done later: the next one's refusal holds.
+    // An attempt pinned to the lost leader cannot be executed later, so the new leader's refusal is final.
     assert!(matches!(taken, Err(ProposeError::Rejected(_))), "{taken:?}");
     cluster.open(leader).await;
     cluster.await_agreement().await;
@@ -25,7 +25,7 @@ async fn a_lost_leader_is_replaced() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_removed_node_is_told() {
+async fn removed_node_learns_of_its_removal() {
     let mut cluster = Cluster::of(3, Timing::relaxed()).await;
     let leader = cluster.leader().await;
     let node = *cluster.running.keys().find(|node| **node != leader.node()).unwrap();
@@ -36,7 +36,7 @@ async fn a_removed_node_is_told() {
     voters.remove(&node);
     leader.set_voters(voters).await.unwrap();
     leader.remove_peer(node).await.unwrap();
-    // It knows nothing of this, asks for votes, and is told.
+    // The node does not know of its removal until peers refuse its vote requests.
     let store = cluster.open(node).await;
     let mut removed = store.removed();
     tokio::time::timeout(PATIENCE, removed.wait_for(|removed| *removed)).await.unwrap().unwrap();
@@ -46,9 +46,9 @@ async fn a_removed_node_is_told() {
     cluster.await_agreement().await;
 }
 
-/// The same directory cannot be used twice, and a log that vanished is not taken for a new one.
+/// A directory cannot be opened twice, and a missing log is not mistaken for a new one.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_directory_is_not_trusted_blindly() {
+async fn directory_in_use_or_without_its_log_is_refused() {
     let mut cluster = Cluster::found(Timing::relaxed()).await;
     create(&cluster.leader().await, "something", 1).await.unwrap();
     let error = cluster.try_open(1).await.err().unwrap().to_string();
@@ -68,9 +68,9 @@ async fn a_directory_is_not_trusted_blindly() {
     }
 }
 
-/// A damaged copy in sled, and then a damaged newest snapshot, cost nothing: the rest is enough.
+/// The node starts with a damaged sled copy or with a damaged newest snapshot, using the other.
 #[tokio::test(flavor = "multi_thread")]
-async fn what_can_be_made_again_is() {
+async fn damaged_copy_or_snapshot_is_recovered_from_the_other() {
     let timing = Timing { snapshot_entries: 50, kept_entries: 10, ..Timing::relaxed() };
     let mut cluster = Cluster::found(timing).await;
     for n in 0..200 {
@@ -97,7 +97,7 @@ async fn what_can_be_made_again_is() {
     let middle = bytes.len() / 2;
     bytes[middle] ^= 1;
     std::fs::write(newest, bytes).unwrap();
-    // The log before the snapshot is purged, so only the copy in sled reaches it.
+    // The log before the snapshot is purged, so only the sled copy covers it.
     cluster.open(1).await;
     assert_eq!(
         cluster.leader().await.read(Consistency::Linearizable).await.unwrap().state.projects.len(),
@@ -105,7 +105,7 @@ async fn what_can_be_made_again_is() {
     );
     cluster.stop(1).await;
 
-    // With neither, the node says so and does not serve.
+    // With neither, the node reports the damage and does not serve.
     let snapshots = std::fs::read_dir(directory.join("snapshot")).unwrap();
     for path in snapshots.map(|file| file.unwrap().path()) {
         let mut bytes = std::fs::read(&path).unwrap();
@@ -123,9 +123,8 @@ async fn what_can_be_made_again_is() {
     }
 }
 
-/// A node that is killed before its first vote or entry starts again.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_node_that_has_just_begun_starts_again() {
+async fn node_stopped_before_its_first_vote_restarts() {
     let mut cluster = Cluster::of(1, Timing::relaxed()).await;
     let node = cluster.admit().await;
     for _ in 0..2 {

@@ -30,8 +30,8 @@ pub fn name(text: &str) -> domain::name::Name {
     domain::name::Name::new(text).unwrap()
 }
 
-/// An address that nobody listens on, below the ports that the kernel hands out: one of those could
-/// be somebody's before the node listens.
+/// Returns a free address below the ephemeral port range. An ephemeral port could be taken before the node listens on
+/// it.
 fn free_address() -> SocketAddr {
     const PORTS: std::ops::Range<u16> = 10_240..32_768;
     loop {
@@ -63,7 +63,7 @@ pub struct Cluster {
 pub const PATIENCE: Duration = Duration::from_secs(30);
 
 impl Cluster {
-    /// A cluster of one.
+    /// Creates a cluster with one node.
     pub async fn found(timing: Timing) -> Cluster {
         let _ = tracing_subscriber::fmt()
             .with_env_filter(std::env::var("NOVACRON_TEST_LOG").unwrap_or_default())
@@ -107,7 +107,7 @@ impl Cluster {
         cluster
     }
 
-    /// `count` voters.
+    /// Creates a cluster with `count` voters.
     pub async fn of(count: usize, timing: Timing) -> Cluster {
         let mut cluster = Cluster::found(timing).await;
         for _ in 1..count {
@@ -132,7 +132,7 @@ impl Cluster {
         self.nodes.insert(node, Node { directory, address, identity, store_id });
     }
 
-    /// Starts a node from what its directory holds.
+    /// Starts a node from its data directory.
     pub async fn open(&mut self, node: NodeId) -> Store {
         let store = self.try_open(node).await.unwrap();
         self.running.insert(node, store.clone());
@@ -154,7 +154,7 @@ impl Cluster {
         Store::open(options, &row.identity).await
     }
 
-    /// Admits a new node, which follows without a vote.
+    /// Admits and starts a new node as a learner.
     pub async fn join(&mut self) -> NodeId {
         let node = self.admit().await;
         let leader = self.leader().await;
@@ -187,7 +187,7 @@ impl Cluster {
         node
     }
 
-    /// Waits until a node has caught up and gives it a vote.
+    /// Waits until a node has caught up and promotes it to voter.
     pub async fn vote(&mut self, node: NodeId) {
         self.await_agreement().await;
         let leader = self.leader().await;
@@ -196,7 +196,7 @@ impl Cluster {
         leader.set_voters(voters).await.unwrap();
     }
 
-    /// The node that leads, as soon as a majority of the running ones agree on it.
+    /// Returns the leader, once a majority of the running nodes agree on it.
     pub async fn leader(&self) -> Store {
         let deadline = tokio::time::Instant::now() + PATIENCE;
         loop {
@@ -219,12 +219,12 @@ impl Cluster {
         }
     }
 
-    /// Ends a node as a clean stop does.
+    /// Shuts a node down cleanly.
     pub async fn stop(&mut self, node: NodeId) {
         let store = self.running.remove(&node).unwrap();
         store.shutdown().await;
         drop(store);
-        // Raft's own tasks may outlive its shutdown for a moment; the lock goes with the last one.
+        // Raft's tasks may briefly outlive its shutdown. The directory lock is released with the last one.
         tokio::time::sleep(Duration::from_millis(300)).await;
     }
 

@@ -22,14 +22,14 @@ async fn every_node_proposes_and_reads() {
             assert!(view.state.projects.contains_key(&name(&text)));
             let view = reader.read(Consistency::AtLeast(outcome.revision)).await.unwrap();
             assert!(view.state.projects.contains_key(&name(&text)));
-            // Where the machine stands still it rightly refuses: it cannot show that it is young.
+            // Retry: if the machine stalls, the node cannot prove the view's age and rightly refuses.
             let begun = Instant::now();
             while let Err(error) = reader.read(Consistency::MaxAge(Duration::from_secs(2))).await {
                 assert!(begun.elapsed() < PATIENCE, "{error}");
             }
         }
     }
-    // A refusal comes back as what it is, also from afar.
+    // A refusal keeps its reason, also when the proposal was forwarded.
     for store in &stores {
         match create(store, "through-0", 77).await {
             Err(ProposeError::Rejected(rejected)) => {
@@ -44,9 +44,9 @@ async fn every_node_proposes_and_reads() {
     cluster.await_agreement().await;
 }
 
-/// Raft tells where it stands after every entry, and who looks then must not be in its way.
+/// Raft publishes its metrics after every entry. Reading the status at the same time must not block it.
 #[tokio::test(flavor = "multi_thread")]
-async fn its_status_can_be_asked_at_any_time() {
+async fn reading_the_status_does_not_block_raft() {
     let cluster = Cluster::of(1, Timing::relaxed()).await;
     let store = cluster.running[&1].clone();
     let (asked, stop) = (store.clone(), std::sync::Arc::new(AtomicBool::new(false)));
@@ -69,7 +69,7 @@ async fn its_status_can_be_asked_at_any_time() {
     assert!(looks.join().unwrap() > 0);
 }
 
-/// The same request, sent many times to all nodes at once: one effect, equal answers.
+/// The same request, sent many times to all nodes at once, has one effect and gets equal responses.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_repeated_request_has_one_effect() {
     let cluster = Cluster::of(3, Timing::relaxed()).await;
@@ -87,7 +87,7 @@ async fn a_repeated_request_has_one_effect() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_restarted_node_has_everything() {
+async fn restarted_nodes_keep_all_data() {
     let mut cluster = Cluster::of(3, Timing::relaxed()).await;
     for n in 0..50 {
         create(&cluster.leader().await, &format!("p{n}"), n).await.unwrap();
@@ -101,7 +101,7 @@ async fn a_restarted_node_has_everything() {
         cluster.open(*node).await;
         cluster.await_agreement().await;
     }
-    // All at once: nothing but the disks remembers.
+    // Restart all nodes at once, so that only the disks hold the state.
     for node in &nodes {
         cluster.stop(*node).await;
     }
@@ -113,8 +113,7 @@ async fn a_restarted_node_has_everything() {
     cluster.await_agreement().await;
 }
 
-/// A node that joins after the log was purged gets the state as a snapshot, and so does one that
-/// was away for too long.
+/// A node gets a snapshot if it joins after the log was purged, or was down for too long.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_late_node_gets_a_snapshot() {
     let timing = Timing { snapshot_entries: 100, kept_entries: 20, ..Timing::relaxed() };
@@ -124,7 +123,7 @@ async fn a_late_node_gets_a_snapshot() {
     for n in 0..400 {
         create(&cluster.leader().await, &format!("p{n}"), n).await.unwrap();
     }
-    // What was purged before they come cannot reach them as entries, whoever leads then.
+    // Wait until all nodes have purged, so that no leader can send these entries.
     let purged = await_purged(&cluster, 100).await;
     let joined = cluster.join().await;
     cluster.open(away).await;
@@ -133,14 +132,14 @@ async fn a_late_node_gets_a_snapshot() {
         let snapshot = cluster.running[&node].status().snapshot_index;
         assert!(snapshot >= purged, "node {node}: {snapshot:?}, purged {purged:?}");
     }
-    // What was installed survives a restart.
+    // The installed snapshot survives a restart.
     cluster.stop(joined).await;
     cluster.open(joined).await;
     cluster.await_agreement().await;
 }
 
-/// What is refused lies in the log too, and may be large: there is a snapshot long before there are as many entries as
-/// make one.
+/// Refused commands are in the log too, and may be large. Their size triggers a snapshot long before their number
+/// would.
 #[tokio::test(flavor = "multi_thread")]
 async fn large_entries_do_not_fill_the_memory() {
     let timing = Timing { log_bytes: 2 << 20, ..Timing::relaxed() };
@@ -162,8 +161,8 @@ async fn large_entries_do_not_fill_the_memory() {
     cluster.await_agreement().await;
 }
 
-/// Waits until every node that runs has purged its log beyond this entry, and says up to which.
-/// Snapshots are made beside all else, and take their time.
+/// Waits until every running node has purged its log past `beyond`, and returns the lowest purged index. Snapshots are
+/// built in the background.
 async fn await_purged(cluster: &Cluster, beyond: u64) -> Option<u64> {
     let (begun, mut n) = (Instant::now(), 1_000);
     loop {
@@ -173,7 +172,7 @@ async fn await_purged(cluster: &Cluster, beyond: u64) -> Option<u64> {
             return purged;
         }
         assert!(begun.elapsed() < PATIENCE, "the log was not purged: {purged:?}");
-        // A snapshot that is due is begun when something happens.
+        // A due snapshot starts only with the next entry.
         create(&cluster.leader().await, &format!("p{n}"), n).await.unwrap();
         n += 1;
         tokio::time::sleep(Duration::from_millis(50)).await;
@@ -233,7 +232,7 @@ async fn leadership_is_handed_over() {
     let to = *cluster.running.keys().find(|node| **node != leader.node()).unwrap();
     leader.transfer_leader(to).await.unwrap();
     assert_eq!(cluster.leader().await.node(), to);
-    // Lease time goes on from where it stood.
+    // Lease time continues under the new leader.
     cluster.tick().await;
     let before = cluster.leader().await.view().state.now_ms;
     tokio::time::sleep(Duration::from_millis(50)).await;

@@ -1,4 +1,5 @@
-//! A node's directory is put back to an older copy. It has forgotten what others count on, and must not take part.
+//! A node's directory is replaced by an older copy. The node has lost acknowledged data, and must not take part in
+//! Raft.
 
 use std::{path::Path, process::Command, time::Duration};
 
@@ -7,14 +8,14 @@ use novacron_raft_store::{Store, StoreError, Timing};
 
 use crate::harness::{Cluster, PATIENCE, create, name};
 
-/// Longer than it takes to elect somebody, and than a leader waits before it tells others what it remembers.
+/// Longer than an election, and than the interval at which the leader shares acknowledgements.
 const A_WHILE: Duration = Duration::from_secs(4);
 
 fn run(program: &str, arguments: &[&Path]) {
     assert!(Command::new(program).args(arguments).status().unwrap().success());
 }
 
-/// The nodes of a cluster of three: the one that is put back, and the others, the leader first.
+/// Creates a cluster of three. Returns the node to roll back, and the other two with the leader first.
 async fn three() -> (Cluster, NodeId, [NodeId; 2]) {
     let cluster = Cluster::of(3, Timing::relaxed()).await;
     cluster.await_agreement().await;
@@ -32,7 +33,7 @@ async fn write(cluster: &Cluster, text: &str) {
     }
 }
 
-/// The node ends, and does not start again.
+/// Asserts that the node stops and refuses to restart.
 async fn is_refused(cluster: &Cluster, node: NodeId, store: Store) {
     let why = tokio::time::timeout(PATIENCE, store.stopped()).await.expect("it takes part");
     assert!(matches!(why, StoreError::Damage(_)), "{why}");
@@ -45,7 +46,7 @@ async fn is_refused(cluster: &Cluster, node: NodeId, store: Store) {
     assert!(why.contains("older copy") && why.contains("novacron node reset"), "{why}");
 }
 
-/// The others go on with all that was acknowledged.
+/// Asserts that the running nodes accept writes and have all acknowledged data.
 async fn nothing_is_lost(cluster: &Cluster) {
     write(cluster, "after").await;
     cluster.await_agreement().await;
@@ -56,8 +57,8 @@ async fn nothing_is_lost(cluster: &Cluster) {
     }
 }
 
-/// As a machine whose disk goes back: nothing on it tells. One other node is there, which has seen what was acknowledged
-/// itself (0) or was told (1), and has been started again since.
+/// Rolls a node's disk back, so that the directory itself shows no sign of it. Only one peer is up, after a restart:
+/// the leader that saw the acknowledgements (0), or the follower that it shared them with (1).
 async fn disk_goes_back(who_is_left: usize) {
     let (mut cluster, node, others) = three().await;
     let directory = cluster.nodes[&node].directory.clone();
@@ -86,18 +87,18 @@ async fn disk_goes_back(who_is_left: usize) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn who_has_seen_it_remembers() {
+async fn former_leader_detects_a_rolled_back_disk() {
     disk_goes_back(0).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn who_was_told_remembers() {
+async fn follower_detects_a_rolled_back_disk() {
     disk_goes_back(1).await;
 }
 
-/// A backup of the directory is put back, and nobody is there who knows: the other was away all the time.
+/// A backup of the directory is restored. The only running peer was down throughout, so it cannot detect the loss.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_copy_waits_for_who_knows() {
+async fn copied_directory_waits_for_confirmation_by_peers() {
     let (mut cluster, node, [leader, away]) = three().await;
     let directory = cluster.nodes[&node].directory.clone();
     let backup = directory.with_extension("backup");
@@ -123,9 +124,9 @@ async fn a_copy_waits_for_who_knows() {
     nothing_is_lost(&cluster).await;
 }
 
-/// A directory that was moved to another disk while its node did not run has all that it had.
+/// A directory that was moved to another disk while its node was stopped is complete.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_directory_may_be_moved() {
+async fn moved_directory_is_accepted() {
     let (mut cluster, node, _) = three().await;
     let directory = cluster.nodes[&node].directory.clone();
     let elsewhere = directory.with_extension("elsewhere");

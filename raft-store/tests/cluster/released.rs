@@ -25,7 +25,7 @@ fn summary(state: &State) -> String {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn data_of_each_release_opens_whole() {
+async fn data_of_each_release_loads_completely() {
     for (protocol, saved) in [
         (4, "admin alice db:stopped default night shop tiny web:running"),
         (5, "admin alice before data db:stopped default night shop tiny web:running"),
