@@ -1,13 +1,13 @@
-//! A domain that was somebody else's becomes an instance, while its guest goes on.
+//! Adoption: turns a foreign domain into an instance without interrupting its guest.
 //!
 //! ```text
-//!  1. record: foreign        our calls take it for absent, and end or remove nothing of it
-//!  2. hard links             its disks have a second name, where ours lie
-//!  3. record: ours           from here on it is an instance like any other
+//!  1. record: foreign        the driver treats the domain as absent, and stops or removes nothing of it
+//!  2. hard links             its disks are linked into the instance's directory
+//!  3. record: ours           from here on it is a normal instance
 //! ```
 //!
-//! Whoever comes after a crash begins anew, or finds it done. The guest has its old definition and its disks' old names until
-//! its next start; `root.was` says where `root.qcow2` was.
+//! After a crash, the next call starts over or finds the adoption complete. The guest keeps its old definition and disk
+//! paths until its next start. `root.was` points to the original path of `root.qcow2`.
 
 mod foreign;
 
@@ -34,20 +34,19 @@ use crate::{
 };
 use foreign::Around;
 
-/// Beside a disk that was adopted: where it was before.
+/// Extension of the symlink next to an adopted disk that points to the disk's original path.
 pub(crate) const WAS: &str = "was";
 
 impl Record {
-    /// Whether its guest is one that was adopted and not started since: it has its own definition, and old names for its
-    /// disks.
+    /// Whether the guest has run without a restart since its adoption, and so still has its old definition and disk
+    /// paths.
     pub(crate) const fn runs_as_adopted(&self) -> bool {
         self.generation.is_none() && self.starts > 0
     }
 }
 
 impl Records {
-    /// Checks the fence and raises it for a domain that is somebody else's, and to be adopted or left alone. A late call must
-    /// not adopt it after its VM was deleted.
+    /// Checks and raises the fence of a foreign domain, so that a late call cannot adopt it after its VM was deleted.
     fn claim_foreign(&self, id: VmId, fence: Fence, blank: bool) -> Result<Record, DriverError> {
         let known = self.read(id)?.unwrap_or_default();
         if fence < known.fence || known.released && fence == known.fence {
@@ -62,7 +61,7 @@ impl Records {
 }
 
 impl Inner {
-    /// The domain of this id, whosever it is.
+    /// Looks up a domain by id, foreign or not.
     fn any(&self, id: VmId) -> Result<Option<Domain>, DriverError> {
         match self.connect()?.lookup_domain_by_uuid_string(&id.to_string()) {
             Ok(domain) => Ok(Some(domain)),
@@ -76,24 +75,24 @@ impl Inner {
         Ok(self.any(id)?.filter(|domain| self.is_ours(id, domain)))
     }
 
-    /// Whether a domain is an instance. Of one without a record its own word counts.
+    /// Whether a domain is an instance. Without a record, or with a released one, the domain's metadata decides.
     pub(crate) fn is_ours(&self, id: VmId, domain: &Domain) -> bool {
         match self.records.read(id) {
             Ok(Some(record)) if record.foreign => false,
             Ok(Some(record)) if !record.released => true,
             Ok(_) => Named::of(domain).is_some(),
-            // It has one, though nobody can read it.
+            // A record exists, but cannot be read.
             Err(_) => true,
         }
     }
 
-    /// Files of which nothing was written down may be somebody's disks: they are not blank.
+    /// Claims a foreign domain. If the directory already exists it may hold disks, so the record is not blank.
     fn claim_foreign(&self, id: VmId, fence: Fence) -> Result<Record, DriverError> {
         self.records.claim_foreign(id, fence, !self.directory(id).exists())
     }
 
-    /// Claims an instance that is to end. One of which nothing was ever made has nothing: a domain of its id was to be
-    /// adopted, and stays its owner's.
+    /// Claims an instance in order to end it. If nothing was ever created for it, a domain with its id was only about
+    /// to be adopted, and stays foreign.
     pub(crate) fn claim_to_end(&self, id: VmId, fence: Fence) -> Result<Record, DriverError> {
         if !self.records.has(id) && self.find(id)?.is_none() {
             return self.claim_foreign(id, fence);
@@ -101,7 +100,7 @@ impl Inner {
         self.records.claim(id, fence)
     }
 
-    /// One that is not ours, by its name or id, as it could become a VM.
+    /// Finds a foreign domain by name or id, and describes the VM that it would become.
     pub(crate) fn adoptable(&self, text: &str) -> Result<Adoptable, DriverError> {
         let missing =
             || DriverError::new(ErrorKind::NotFound, format!("there is no domain {text}"));
@@ -145,14 +144,14 @@ impl Inner {
         Ok(found)
     }
 
-    /// Says which of its disks another domain has too: one VM's disk is nobody else's.
+    /// Returns an obstacle for each disk that another domain also uses. VMs cannot share disks.
     fn shared_disks(&self, id: VmId, files: &[String]) -> Result<Vec<String>, DriverError> {
         let mut shared = Vec::new();
         for (other, domain) in self.domains()? {
             if other == id {
                 continue;
             }
-            // One that goes away meanwhile has none.
+            // A domain that has disappeared meanwhile has no disks.
             let disks = live::disks(&domain).unwrap_or_default();
             let is_its = |file: &&String| disks.iter().any(|disk| disk.file == Path::new(file));
             let name = domain.name().unwrap_or_default();
@@ -162,7 +161,7 @@ impl Inner {
         Ok(shared)
     }
 
-    /// Makes the domain ours that an order is to take over, unless it is.
+    /// Adopts the domain with the VM's id, unless it is already adopted.
     pub(crate) fn adopt(&self, order: &Order) -> Result<(), DriverError> {
         let id = order.vm;
         let known = self.records.read(id)?;
@@ -196,14 +195,14 @@ impl Inner {
         let starts = u32::from(executes);
         let record = Record { foreign: false, blank: false, starts, process, ..record };
         self.records.write(id, &record)?;
-        // For people: both are so from the next start on in any case.
+        // Best effort: the next start sets the metadata and turns off autostart anyway.
         if let Err(error) = self.mark(order, &domain) {
             tracing::warn!(vm = %id, %error, "the domain does not say yet that it is adopted");
         }
         Ok(())
     }
 
-    /// Has a domain say whose it is, and libvirt leave its start to us.
+    /// Adds NovaCron's metadata to a domain and turns off its autostart.
     fn mark(&self, order: &Order, domain: &Domain) -> Result<(), DriverError> {
         let failed = |error| self.failed(&error);
         let mut flags = 0;
@@ -220,7 +219,7 @@ impl Inner {
         marked.map_err(failed)
     }
 
-    /// Gives a domain at rest the name that ours have: libvirt does not define one id under two names.
+    /// Renames an inactive domain to the driver's name for it. libvirt refuses to define one id under two names.
     pub(crate) fn rename(&self, order: &Order) -> Result<(), DriverError> {
         let failed = |error| self.failed(&error);
         let Some(domain) = self.find(order.vm)? else { return Ok(()) };
@@ -232,7 +231,7 @@ impl Inner {
         domain.rename(&name, 0).map_err(failed)
     }
 
-    /// Removes the old names of disks that were adopted: their VM is deleted, and they with it.
+    /// Unlinks the original paths of adopted disks when the disks are deleted.
     pub(crate) fn remove_old_names(&self, id: VmId) -> Result<(), DriverError> {
         let Ok(files) = std::fs::read_dir(self.directory(id)) else { return Ok(()) };
         for file in files.flatten() {
@@ -258,7 +257,7 @@ impl Around for Inner {
     }
 }
 
-/// The size of a disk that can have a second name in a directory on this file system, MiB.
+/// Checks that a disk has no backing file and can be hard-linked into `directory`. Returns its size, MiB.
 fn examine(file: &Path, directory: &Path, device: u64) -> Result<u32, String> {
     let (file_name, directory) = (file.display(), directory.display());
     let unreadable = |error: std::io::Error| format!("({file_name}) cannot be read: {error}");
@@ -276,7 +275,7 @@ fn examine(file: &Path, directory: &Path, device: u64) -> Result<u32, String> {
             below.display()
         ));
     }
-    // Rounded up: what is cut off is lost.
+    // Round up, or the end of the disk would be cut off.
     let mib = qcow2::size_bytes(&opened).map_err(unreadable)?.div_ceil(1 << 20);
     u32::try_from(mib).map_err(|_| format!("({file_name}) is too large"))
 }
@@ -285,12 +284,12 @@ fn is_same(one: &Metadata, other: &Metadata) -> bool {
     (one.dev(), one.ino()) == (other.dev(), other.ino())
 }
 
-/// Gives a disk a second name, once, and notes the first.
+/// Hard-links a disk and records its original path. Idempotent.
 fn link(old: &Path, new: &Path) -> Result<(), DriverError> {
     let about = old.metadata().map_err(io("the guest's disk"))?;
     match new.metadata() {
         Ok(there) if is_same(&there, &about) => {}
-        // An earlier attempt, of a disk that was another one; or somebody's.
+        // A different file: from an earlier attempt with another disk, or not the driver's at all.
         Ok(_) => {
             let message = format!("{} is in the way; remove it if it is not needed", new.display());
             return Err(DriverError::new(ErrorKind::Permanent, message));
@@ -305,7 +304,7 @@ fn link(old: &Path, new: &Path) -> Result<(), DriverError> {
     }
 }
 
-/// The other name of a disk that was adopted, while it has it.
+/// The original path of an adopted disk, if it still names the same file.
 pub(crate) fn old_name(disk: &Path) -> Option<PathBuf> {
     let old = std::fs::read_link(disk.with_extension(WAS)).ok()?;
     let (there, about) = (old.symlink_metadata().ok()?, disk.metadata().ok()?);
@@ -318,7 +317,7 @@ mod tests {
 
     use super::*;
 
-    /// A qcow2 file of 5.5 MiB, which may rest on another.
+    /// Writes the header of a 5.5 MiB qcow2 disk, with a backing file if `rests`.
     fn disk(path: &Path, rests: bool) {
         let file = std::fs::File::create(path).unwrap();
         file.write_all_at(&[0; 300], 0).unwrap();
@@ -331,7 +330,7 @@ mod tests {
     }
 
     #[test]
-    fn a_disk_is_looked_at_before_it_is_taken_over() {
+    fn disks_are_checked_before_adoption() {
         let directory = tempfile::tempdir().unwrap();
         let (whole, upper) = (directory.path().join("a.qcow2"), directory.path().join("b.qcow2"));
         disk(&whole, false);
@@ -375,7 +374,7 @@ mod tests {
             link(&old, &new).unwrap();
         }
         assert_eq!(old_name(&new), Some(old.clone()));
-        // Another file of that name is none of ours.
+        // A different file at the original path is not the VM's disk.
         std::fs::remove_file(&old).unwrap();
         disk(&old, false);
         assert_eq!(old_name(&new), None);

@@ -1,4 +1,4 @@
-//! Work on VMs that nobody waits for: merging layers, and letting guests go that a process of ours held when it died.
+//! Background tasks: merging disk layers, and resuming guests that were paused or frozen when a driver process died.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -13,28 +13,28 @@ use crate::{
     host::{Host, Inner, LibvirtHost, lock},
 };
 
-/// When a VM is to be looked at again.
+/// When to recheck a VM.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Next {
-    /// Something is under way, or can be done.
+    /// Work is in progress or can start now.
     Soon,
-    /// Something will have to be done that cannot be now.
+    /// Work remains but is not possible yet.
     Later,
-    /// When its disks are changed again.
+    /// Not until its disks change again.
     Never,
 }
 
-/// Between two looks.
+/// Polling interval.
 const LOOK: Duration = Duration::from_secs(1);
 const LATER: Duration = Duration::from_secs(15);
-/// VMs that are worked on at one time: merging takes the disks' time from guests.
+/// Most VMs that are processed at once. Merging takes disk bandwidth from guests.
 const PLACES: usize = 4;
 
-/// The VMs that there may be something to do for, and from when on.
+/// VMs that may have background work, and when it is due.
 #[derive(Debug, Default)]
 pub(crate) struct Chores {
     due: Mutex<BTreeMap<VmId, Instant>>,
-    /// Those whose guests stand still, and are looked at all the time.
+    /// VMs whose guests the driver has paused or frozen. Each is polled by its own task.
     held: Mutex<BTreeSet<VmId>>,
 }
 
@@ -43,7 +43,7 @@ impl Chores {
         lock(&self.due).insert(vm, Instant::now());
     }
 
-    /// Those whose time has come, the longest due first.
+    /// Returns up to `PLACES` VMs that are due, the longest overdue first.
     fn due(&self, now: Instant) -> Vec<VmId> {
         let chores = lock(&self.due);
         let mut due: Vec<(Instant, VmId)> =
@@ -52,14 +52,14 @@ impl Chores {
         due.into_iter().map(|(_, vm)| vm).take(PLACES).collect()
     }
 
-    /// Notes when one is looked at again, unless it was added meanwhile.
+    /// Schedules the next check of a VM, unless the VM was added again after `looked`.
     fn put(&self, vm: VmId, looked: Instant, next: Next) {
         let mut chores = lock(&self.due);
         if chores.get(&vm).is_some_and(|at| *at > looked) {
             return;
         }
         match next {
-            // It keeps its place: what is under way is brought to its end before more is begun.
+            // The VM keeps its position, so that work in progress finishes before more starts.
             Next::Soon => {}
             Next::Later => drop(chores.insert(vm, looked + LATER)),
             Next::Never => drop(chores.remove(&vm)),
@@ -68,7 +68,7 @@ impl Chores {
 }
 
 impl LibvirtHost {
-    /// Does such work for as long as this process lives.
+    /// Runs background tasks until the process exits.
     pub(crate) async fn do_chores(self) {
         for vm in self.host.records.ids() {
             self.host.chores.add(vm);
@@ -82,7 +82,8 @@ impl LibvirtHost {
         }
     }
 
-    /// Lets a guest go on that a process of ours holds. It waits for no merges of other guests.
+    /// Resumes a guest that the driver has paused or frozen. Uses its own task, so that merges of other VMs cannot
+    /// delay it.
     fn free(&self, vm: VmId) {
         let is_held = move |host: &Host| {
             host.records.read(vm).is_ok_and(|record| record.is_some_and(|it| it.held.is_some()))
@@ -101,10 +102,10 @@ impl LibvirtHost {
     }
 
     async fn tidy(&self, vm: VmId) {
-        /// A QEMU that hangs keeps its call, but not the others'.
+        /// Keeps a hung QEMU from blocking the other VMs. Its own call continues.
         const PATIENCE: Duration = Duration::from_secs(30);
         let looked = Instant::now();
-        // Whoever has the turn now comes first.
+        // A call that holds the instance's lock has priority.
         let Some(turn) = self.host.turns.try_take(vm) else {
             return self.host.chores.put(vm, looked, Next::Later);
         };
@@ -126,7 +127,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_under_way_comes_first() {
+    fn work_in_progress_keeps_its_position() {
         let (chores, now) = (Chores::default(), Instant::now());
         let vms: Vec<VmId> = (0..6).map(VmId::from_u128).collect();
         vms.iter().for_each(|vm| chores.add(*vm));
@@ -138,7 +139,7 @@ mod tests {
         assert_eq!(chores.due(later), [vms[0], vms[3], vms[4], vms[5]]);
         assert!(chores.due(later + LATER).contains(&vms[3]));
         assert_eq!(lock(&chores.due).len(), 5);
-        // One that was changed while it was looked at is looked at again.
+        // A VM that changed during its check is checked again.
         chores.add(vms[3]);
         chores.put(vms[3], now, Next::Never);
         assert_eq!(lock(&chores.due).len(), 5);

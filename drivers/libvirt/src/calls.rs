@@ -1,7 +1,7 @@
-//! How calls are made: each in a thread of its own, with a connection for itself.
+//! Runs each blocking libvirt call on its own thread, with its own connection.
 //!
-//! A QEMU that hangs may never answer, and libvirt's daemon waits as long. Such a call keeps its thread, its connection,
-//! its place and its instance's turn; the others have theirs.
+//! A hung QEMU may never respond, and libvirtd waits just as long. Such a call keeps its thread, connection, permit and
+//! instance lock. Other calls are not affected.
 
 use std::{cell::RefCell, ops::Deref, sync::Arc, time::Duration};
 
@@ -20,21 +20,21 @@ use crate::{
     },
 };
 
-/// What a call is about.
+/// Classes of calls. Each has its own concurrency limit.
 #[derive(Clone, Copy)]
 pub(crate) enum Kind {
-    /// Looks at what libvirt knows and what lies on the disk. No QEMU is asked.
+    /// Reads libvirt's state or files, without contacting QEMU.
     Look,
-    /// Does something to an instance.
+    /// Changes an instance.
     Act,
-    /// Asks a QEMU or its guest.
+    /// Queries QEMU or the guest.
     Ask,
-    /// Sends a guest, which takes as long as it takes.
+    /// Migrates a guest or copies disks, with no time limit.
     Send,
 }
 
 impl Kind {
-    /// Calls of this kind that may be under way at one time. libvirt's daemon has twenty workers for what may take long.
+    /// Most concurrent calls of this kind. libvirtd has 20 workers for calls that may block.
     const fn places(self) -> usize {
         match self {
             Kind::Look => 8,
@@ -45,11 +45,11 @@ impl Kind {
     }
 }
 
-/// Threads for all calls that may be under way at one time.
+/// Enough threads for all concurrent calls.
 pub(crate) const THREADS: usize =
     Kind::Look.places() + Kind::Act.places() + Kind::Ask.places() + Kind::Send.places();
 
-/// The places of each kind.
+/// A semaphore for each kind of call.
 pub(crate) struct Places {
     look: Arc<Semaphore>,
     act: Arc<Semaphore>,
@@ -80,7 +80,7 @@ impl Places {
 }
 
 impl LibvirtHost {
-    /// Makes a call. It goes on when nobody waits for it any more.
+    /// Runs a call on a blocking thread. The call continues if the future is dropped.
     pub(crate) async fn call<T: Send + 'static>(
         &self,
         kind: Kind,
@@ -102,7 +102,7 @@ impl LibvirtHost {
         })
     }
 
-    /// Makes a call that only looks.
+    /// Runs a read-only call.
     pub(crate) async fn blocking<T: Send + 'static>(
         &self,
         call: impl FnOnce(&Inner) -> Result<T, DriverError> + Send + 'static,
@@ -110,8 +110,8 @@ impl LibvirtHost {
         self.call(Kind::Look, None, call).await
     }
 
-    /// Makes a call in the instance's turn. One whose caller has gone while it waited is not made: what it was
-    /// for may be long over.
+    /// Runs a call under the instance's lock. If the caller gives up while waiting for the lock, the call is dropped,
+    /// because it may be obsolete.
     pub(crate) async fn on_instance<T: Send + 'static>(
         &self,
         id: VmId,
@@ -121,8 +121,8 @@ impl LibvirtHost {
         self.call(Kind::Act, Some(turn), call).await
     }
 
-    /// The same for a call that ends the guest. Whoever waits for a QEMU that hangs may have the turn for ever: then that
-    /// is ended first.
+    /// Like `on_instance`, for a call that ends the guest. A call to a hung QEMU may hold the lock forever, so QEMU is
+    /// killed if the lock is not free within 10 s.
     pub(crate) async fn on_doomed_instance<T: Send + 'static>(
         &self,
         id: VmId,
@@ -136,7 +136,7 @@ impl LibvirtHost {
         self.on_instance(id, call).await
     }
 
-    /// Asks a QEMU, one question at a time.
+    /// Runs a query to QEMU, one at a time for each instance.
     pub(crate) async fn asking<T: Send + 'static>(
         &self,
         id: VmId,
@@ -147,7 +147,7 @@ impl LibvirtHost {
     }
 }
 
-/// What a blocking call works with: the host, and a connection for itself.
+/// Context of a blocking call: the host and the call's own connection.
 pub(crate) struct Inner {
     host: Arc<Host>,
     connection: RefCell<Option<Connect>>,
@@ -170,7 +170,7 @@ impl Drop for Inner {
 }
 
 impl Inner {
-    /// The call's connection; made anew when the last one broke.
+    /// Returns the call's connection, or a new one if it broke.
     pub(crate) fn connect(&self) -> Result<Connect, DriverError> {
         if let Some(connect) = &*self.connection.borrow() {
             return Ok(connect.clone());
@@ -180,7 +180,7 @@ impl Inner {
         Ok(connect)
     }
 
-    /// A failed call; a broken connection is made anew with the next one.
+    /// Converts a libvirt error. Drops the connection if it is broken, so that the next use reconnects.
     pub(crate) fn failed(&self, error: &virt::error::Error) -> DriverError {
         self.forget_broken_connection();
         libvirt(error)
@@ -190,7 +190,7 @@ impl Inner {
         self.connection.borrow_mut().take_if(|connect| !is_whole(connect));
     }
 
-    /// Ends a QEMU while somebody waits for its answer, unless a newer owner acts.
+    /// Kills a QEMU that blocks a call, unless `fence` is stale.
     fn kill_hung(&self, id: VmId, fence: Fence) -> Result<(), DriverError> {
         let record = self.records.read(id)?.filter(|record| !record.foreign);
         if record.is_some_and(|record| fence >= record.fence)

@@ -35,11 +35,11 @@ use drivers::{DriverError, ErrorKind, Order};
 use crate::{adopt, libvirt::error::io};
 use layer::Disk;
 
-/// The second name of the image's file that the first disk rests on.
+/// Name of the hard link to the image file that backs the first disk.
 const BASE: &str = "base";
 
-/// Makes the disks that are missing: an overlay on the image's disk, then the empty ones. Where a guest is to come whose disks
-/// have been in a pool, the first one is empty, too: it rests on nothing any more.
+/// Creates missing disks: an overlay on the image, then the empty disks. For an incoming guest whose disks were once in
+/// a pool, the first disk is created empty too, because it no longer has a backing file.
 pub(crate) fn ensure(
     order: &Order,
     directory: &Path,
@@ -71,14 +71,15 @@ pub(crate) fn ensure(
         }
     }
     if base.is_none() && order.disks.adopted && !root(directory).exists() {
-        // For one that comes from another host: the first disk of one that is here is there already.
+        // Only for a guest that migrates here. A guest that was adopted here already has its first disk.
         make_empty(order, &root(directory), order.spec.root_disk_mib)?;
     }
     ensure_empty(order, directory)
 }
 
-/// Makes the disks in a pool, once in the VM's life: a copy of the image's disk, since its host's file of it
-/// is of no use to another host, then the empty ones. What was made and is not there is not made again.
+/// Creates the disks in a pool, once in the VM's life: a full copy of the image, because other hosts cannot read this
+/// host's image file, then the empty disks. Disks that were created and are now missing are an error, and are never
+/// recreated.
 pub(crate) fn ensure_in_pool(
     order: &Order,
     directory: &Path,
@@ -109,13 +110,13 @@ pub(crate) fn ensure_in_pool(
     ensure_empty(order, directory)
 }
 
-/// The disks that the instance itself has in a directory: the image's own, if it has one, then the empty ones.
+/// The instance's own disks in a directory: the root disk, if any, then the empty disks.
 pub(crate) fn own(order: &Order, directory: &Path) -> Vec<Disk> {
     let root = has_root(order).then(|| root(directory));
     root.into_iter().chain(empty(order, directory)).map(Disk::own).collect()
 }
 
-/// Whether a file belongs to a disk that an instance was made with.
+/// Whether a file belongs to one of the instance's own disks.
 pub(crate) fn is_own(file: &Path) -> bool {
     let first = layer::of(file).0;
     let (stem, extension) = (first.file_stem(), first.extension());
@@ -126,29 +127,29 @@ pub(crate) fn is_own(file: &Path) -> bool {
     }
 }
 
-/// Whether it has a disk beside the empty ones: the image brings one, or it was adopted with it.
+/// Whether the VM has a root disk, from its image or from adoption.
 pub(crate) fn has_root(order: &Order) -> bool {
     order.disks.adopted
         || order.image.files.iter().any(|file| matches!(file.part, Part::Qcow2 | Part::Raw))
 }
 
-/// Refuses to go on without disks that were written to.
+/// Fails if a disk or one of its layers is missing.
 pub(crate) fn must_be_there(disks: &[Disk]) -> Result<(), DriverError> {
     disks.iter().try_for_each(|disk| disk.written().map(drop))
 }
 
-/// Begins a layer on a file beside which it lies, under a path that may be in another directory. One that is there already
-/// stays.
+/// Creates a layer at `path`, backed by the file name of `on`. It is built next to `on`, so `path` may be in another
+/// directory. An existing file is kept.
 pub(crate) fn begin(order: &Order, on: &Path, path: &Path) -> Result<(), DriverError> {
     let partial = partial(order, &on.with_file_name(path.file_name().unwrap_or_default()));
     let mut create = qemu_img();
-    // By its name alone, which means a file in the same directory.
+    // A relative backing path refers to a file in the same directory.
     create.args(["-F", "qcow2", "-b"]).arg(on.file_name().unwrap_or_default()).arg(&partial);
     run(create)?;
     finish(&partial, path)
 }
 
-/// Makes a disk larger that no guest has; never smaller.
+/// Grows a disk that no guest has open. Never shrinks it.
 pub(crate) fn grow(path: &Path, size_mib: u32) -> Result<(), DriverError> {
     let file = File::open(path).map_err(io("the VM's disk"))?;
     if qcow2::size_bytes(&file).map_err(io("the VM's disk"))? >= u64::from(size_mib) << 20 {
@@ -159,8 +160,7 @@ pub(crate) fn grow(path: &Path, size_mib: u32) -> Result<(), DriverError> {
     run(resize)
 }
 
-/// Gives the image's file that an instance's disk rests on a second name, beside the disk: whoever would drop the file
-/// sees that it is in use.
+/// Hard-links the root disk's backing image next to the disk, so that the link count shows that the image is in use.
 pub(crate) fn keep_base(directory: &Path) -> std::io::Result<()> {
     let disk = match File::open(root(directory)) {
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(()),
@@ -177,7 +177,7 @@ fn root(directory: &Path) -> PathBuf {
     directory.join("root.qcow2")
 }
 
-/// Where the disks beside the image's own lie.
+/// Paths of the disks other than the root disk.
 fn empty(order: &Order, directory: &Path) -> Vec<PathBuf> {
     let count = order.spec.disks.len();
     (0..count).map(|number| directory.join(format!("disk-{number}.qcow2"))).collect()
@@ -192,7 +192,6 @@ fn ensure_empty(order: &Order, directory: &Path) -> Result<(), DriverError> {
     Ok(())
 }
 
-/// Makes a disk without content.
 pub(crate) fn make_empty(order: &Order, path: &Path, size_mib: u32) -> Result<(), DriverError> {
     let partial = partial(order, path);
     let mut create = qemu_img();
@@ -208,8 +207,8 @@ const fn format(part: Part) -> &'static str {
     }
 }
 
-/// The size of the disk that the image brings, MiB: a VM's own is never smaller, or its end would be cut off. A base that
-/// names another file is refused: it would give the guest that file.
+/// Virtual size of the image's disk, MiB. A VM's disk is never smaller, or its end would be cut off. An image that
+/// refers to another file is refused, because the guest could read that file.
 fn size_mib(base: &Path, part: Part) -> Result<u32, DriverError> {
     let mut head = Vec::new();
     let file = File::open(base).map_err(io("the image"))?;
@@ -226,8 +225,8 @@ fn qemu_img() -> Command {
     command
 }
 
-/// A file is made under this name first: half a disk must not be taken for one. In a pool another host may
-/// be at it too, under another fence.
+/// Temporary name of a file being created, so that an incomplete disk is never mistaken for a complete one. It contains
+/// the fence, because in a pool another host may be creating the same file.
 pub(crate) fn partial(order: &Order, path: &Path) -> PathBuf {
     path.with_extension(format!("{}.partial", order.fence.as_u64()))
 }
@@ -242,9 +241,9 @@ pub(crate) fn run(mut command: Command) -> Result<(), DriverError> {
     Ok(())
 }
 
-/// Gives a file its name. One that has it already stays: it may be a disk in use.
+/// Gives a complete file its final name. An existing file is kept, because it may be a disk in use.
 pub(crate) fn finish(partial: &Path, path: &Path) -> Result<(), DriverError> {
-    // After a loss of power a name with half a disk behind it would be taken for one.
+    // Sync first. Otherwise a power loss could leave an incomplete disk under the final name.
     File::open(partial).and_then(|file| file.sync_all()).map_err(io("a new disk"))?;
     match std::fs::hard_link(partial, path) {
         Err(error) if error.kind() != std::io::ErrorKind::AlreadyExists => {

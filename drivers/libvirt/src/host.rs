@@ -1,4 +1,4 @@
-//! The host: what all calls share, and the driver's face.
+//! The host's shared state, and the implementation of `Driver`.
 
 use std::{
     collections::{BTreeMap, BTreeSet, HashMap},
@@ -43,16 +43,16 @@ use crate::{
     record::{Idle, Records},
 };
 
-/// A host's libvirt and our records of it.
+/// A host's libvirt and the driver's records.
 #[derive(Clone)]
 pub(crate) struct LibvirtHost {
     pub(crate) host: Arc<Host>,
 }
 
-/// What all calls share.
+/// State shared by all calls.
 pub(crate) struct Host {
     pub(crate) virt_type: String,
-    /// Where other hosts' libvirt reaches this one's.
+    /// The URI at which other hosts reach this host's libvirt.
     pub(crate) migration_address: Option<String>,
     /// Where the host's guard listens, if it has one.
     pub(crate) guard: Option<PathBuf>,
@@ -64,21 +64,21 @@ pub(crate) struct Host {
     pub(crate) idle: Mutex<Idle>,
     pub(crate) instances: PathBuf,
     pub(crate) places: Places,
-    /// Of what is done to instances.
+    /// Serialises the changes to each instance.
     pub(crate) turns: Turns,
-    /// Of what their QEMUs are asked.
+    /// Serialises the queries to each QEMU.
     pub(crate) questions: Turns,
-    /// Whom libvirt has QEMU run as, once it was asked.
+    /// The user that QEMU runs as, cached on first use.
     pub(crate) user: OnceLock<Option<User>>,
-    /// Held by whoever makes or removes a network.
+    /// Held while a network is created or removed.
     pub(crate) networks: Mutex<()>,
-    /// The guests that this process is sending.
+    /// Outgoing migrations that this process started.
     sendings: Mutex<HashMap<VmId, Arc<Sending>>>,
-    /// What is done when nobody waits.
+    /// Background tasks.
     pub(crate) chores: Chores,
-    /// The merges of layers of guests at rest.
+    /// Layer merges of stopped guests.
     pub(crate) commits: Mutex<HashMap<VmId, Arc<Commit>>>,
-    /// Volumes that are being copied.
+    /// Disk copies in progress.
     pub(crate) copies: Mutex<HashMap<copy::Key, Arc<Copying>>>,
 }
 
@@ -122,13 +122,12 @@ impl LibvirtHost {
         Ok(LibvirtHost { host: Arc::new(host) })
     }
 
-    /// Connects for the first time, so that a wrong URI is told at once.
+    /// Makes the first connection, so that a wrong URI fails at startup.
     pub(crate) fn listen(&self) -> Result<()> {
         self.host.listen().map_err(|error| anyhow::anyhow!("{error}"))
     }
 
-    /// An observation with the reason why a disk has halted the guest. A QEMU that does not tell it soon is
-    /// not waited for.
+    /// Refines a disk error to `Halt::NoSpace` if QEMU reports a full disk within 2 s.
     async fn explained(&self, seen: Observation) -> Observation {
         const PATIENCE: Duration = Duration::from_secs(2);
         if seen.halted != Some(Halt::DiskError) {
@@ -144,7 +143,7 @@ impl LibvirtHost {
 }
 
 impl Host {
-    /// Sees to it that libvirt tells what changes.
+    /// Subscribes to libvirt's events, unless the subscription is still connected.
     pub(crate) fn listen(&self) -> Result<(), DriverError> {
         let mut listener = lock(&self.listener);
         if !listener.as_ref().is_some_and(Listener::hears) {
@@ -155,8 +154,8 @@ impl Host {
         Ok(())
     }
 
-    /// Whether a guest may execute under this lease of the host. To be asked when the guest is there and
-    /// stands still: from then on the guard finds it.
+    /// Asks the guard whether a guest may execute under this lease. Call it while the guest exists and is paused, so
+    /// that the guard can find the guest from then on.
     pub(crate) fn admit(&self, id: VmId, lease: Fence) -> Result<(), DriverError> {
         let Some(guard) = &self.guard else { return Ok(()) };
         if guard::InjectedBug::IgnoresFence.is_active() {
@@ -185,7 +184,7 @@ impl Driver for LibvirtHost {
     async fn observe_all(&self) -> Result<Overview, DriverError> {
         let (mut all, standing) = self.blocking(Inner::observe_all).await?;
         for vm in standing {
-            // What its end takes is not waited for.
+            // End the leftover QEMU in the background.
             let host = self.clone();
             tokio::spawn(
                 async move { host.on_instance(vm, move |inner| inner.observation(vm)).await },
@@ -284,7 +283,7 @@ impl Driver for LibvirtHost {
     }
 
     async fn usage(&self, vm: VmId) -> Result<Usage, DriverError> {
-        // One that is not answered for is not asked again: it would take the others' places.
+        // Do not queue behind a pending query: that would use up the permits of other guests.
         let unanswered = || {
             DriverError::new(
                 ErrorKind::Transient,

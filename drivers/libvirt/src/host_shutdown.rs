@@ -1,4 +1,4 @@
-//! Whether this machine shuts down.
+//! Detects that the host is shutting down.
 
 use std::{
     path::Path,
@@ -6,9 +6,9 @@ use std::{
     sync::atomic::{AtomicBool, Ordering},
 };
 
-/// Whether systemd shuts the machine down. It is asked each time: guests seldom go down by themselves.
+/// Whether systemd is shutting the host down. Asks systemd each time, which is cheap because guests rarely power off.
 pub(crate) fn is_under_way() -> bool {
-    // That is never called off.
+    // A shutdown is never cancelled, so a positive result is cached.
     static IT_DOES: AtomicBool = AtomicBool::new(false);
     if IT_DOES.load(Ordering::Relaxed) {
         return true;
@@ -30,7 +30,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_a_machine_that_says_so_shuts_down() {
+    fn only_the_state_stopping_means_shutdown() {
         for (answer, stops) in
             [("stopping", true), ("running", false), ("degraded", false), ("", false)]
         {

@@ -1,6 +1,7 @@
-//! What there is of an instance, and the end of its guest.
+//! Observes an instance, and ends its guest.
 //!
-//! A guest has ended when its process has. libvirt says that of one, too, that it has waited for in vain.
+//! A guest has ended only when its process has. libvirt also reports a guest as ended after it gives up waiting for the
+//! process.
 
 use domain::{
     id::VmId,
@@ -26,14 +27,14 @@ fn still_executes() -> DriverError {
 }
 
 impl Inner {
-    /// What there is of an instance; ends a guest that was left standing. Runs in the instance's turn.
+    /// Observes an instance, and ends a leftover QEMU. Runs under the instance's lock.
     pub(crate) fn inspect(&self, id: VmId, record: &mut Record) -> Result<Observed, DriverError> {
         self.examine(id, record).map(|seen| seen.observed)
     }
 
-    /// The same, and all that is seen.
+    /// Like `inspect`, but returns all details.
     pub(crate) fn examine(&self, id: VmId, record: &mut Record) -> Result<Seen, DriverError> {
-        // Left so by a process of ours that has died.
+        // An earlier driver process died while it had the guest paused.
         if matches!(record.held, Some(Held::Still(_) | Held::Crossing(_) | Held::Repair(_)))
             && let Err(error) = self.let_go(id, record)
         {
@@ -55,14 +56,15 @@ impl Inner {
         Ok(seen)
     }
 
-    /// What there is of an instance, and nothing is done about it.
+    /// Observes an instance without changing anything.
     pub(crate) fn glance(&self, id: VmId, record: &Record) -> Result<Observed, DriverError> {
         let seen = self.see(id, self.find(id)?.as_ref(), record)?;
         self.believe(&seen, record)?;
         Ok(seen.observed)
     }
 
-    /// What libvirt says, and who had a guest go down that has.
+    /// Returns libvirt's view of an instance. For a guest that has shut down, also determines whether the host caused
+    /// it.
     pub(crate) fn see(
         &self,
         id: VmId,
@@ -78,10 +80,10 @@ impl Inner {
         if !seen.went_down {
             return Ok(seen);
         }
-        // Who shuts a machine down has its guests asked to do the same. They are to come back with it.
+        // A host shutdown also shuts down its guests. They must start again with the host.
         if host_shutdown::is_under_way() {
-            // The node shuts its guests down before it stops, and must see that they have ended. By the host's will, as
-            // below: they are started again.
+            // The node shuts its guests down before it stops, and must see that they have ended. Report a crash, as
+            // below, so that they are started again.
             if self.news.was_asked(id) {
                 return Ok(Seen { observed: Observed::Stopped(Ended::Crashed), ..seen });
             }
@@ -96,9 +98,9 @@ impl Inner {
         })
     }
 
-    /// What there is of an instance that libvirt does not know.
+    /// The state of an instance that has no domain.
     fn remains(&self, id: VmId, record: &Record) -> Seen {
-        // libvirt forgets a domain by itself only when it knows that its guest has arrived.
+        // libvirt removes a domain by itself only when it knows that the guest has arrived on the target.
         Seen::off(if record.sending {
             Observed::Stopped(Ended::Migrated)
         } else if record.receiving && self.directory(id).exists() {
@@ -108,7 +110,7 @@ impl Inner {
         })
     }
 
-    /// Notes what will not be told again: how a guest has ended, and which process executes it.
+    /// Records what cannot be found out later: how a guest ended, and which process executes it.
     pub(crate) fn note(
         &self,
         id: VmId,
@@ -133,10 +135,10 @@ impl Inner {
         Ok(())
     }
 
-    /// Fails when a guest is said to have ended whose process is there.
+    /// Fails if a guest is reported as ended while its process is alive.
     pub(crate) fn believe(&self, seen: &Seen, record: &Record) -> Result<(), DriverError> {
         let ended = match seen.observed {
-            // The QEMU of an instance at rest that sends its disks executes nothing.
+            // A QEMU that was started only to send a stopped instance's disks executes no guest code.
             Observed::Absent | Observed::Ready | Observed::Stopped(_) => {
                 !(seen.left_standing && record.at_rest)
             }
@@ -148,7 +150,7 @@ impl Inner {
         Ok(())
     }
 
-    /// Ends a guest, if it executes. Done when its process has ended: one that waits for a disk may
+    /// Ends a guest, if it executes. Succeeds only when its process has ended: a process that is blocked on a disk may
     /// still write to it.
     pub(crate) fn end(
         &self,
@@ -163,8 +165,8 @@ impl Inner {
             record.process = Process::of(id);
             self.records.write(id, record)?;
         }
-        // By ourselves: libvirt keeps the domain locked while it waits for the process, and whoever lists
-        // domains waits for that.
+        // Signal the process directly. libvirt keeps the domain locked while it waits for the process, which blocks
+        // every listing of domains.
         if !record.process.is_none_or(Process::end) {
             return Err(still_executes());
         }
@@ -175,7 +177,7 @@ impl Inner {
     }
 }
 
-/// Whether a domain could not be ended since it had ended already.
+/// Whether `destroy` failed because the domain had already ended.
 fn has_ended(error: &virt::error::Error) -> bool {
     is_missing(error) || error.code().is_known_and(|code| code == ErrorNumber::OperationInvalid)
 }

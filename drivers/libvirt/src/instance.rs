@@ -1,4 +1,4 @@
-//! What is done to one instance. Everything here blocks, and runs under the instance's own lock.
+//! Lifecycle calls on one instance. All of them block, and run under the instance's lock.
 
 use std::{path::PathBuf, time::Duration};
 
@@ -40,7 +40,7 @@ impl Inner {
         }
         let mut record = self.records.claim_to_make(order.vm, order.fence)?;
         self.must_have_disks(order, &record)?;
-        // What was sent away or never came has left disks, and nothing else that counts.
+        // A migration from or to this host left disks behind. Reset the rest of its record.
         if record.sending || record.receiving {
             let Record { fence, process, .. } = record;
             record = Record { fence, process, ..Record::default() };
@@ -61,8 +61,8 @@ impl Inner {
         Ok(())
     }
 
-    /// Everything the instance is made of, on this host. Disks of a guest at rest are brought in line with the order; those
-    /// of one that is there, or is to come, are as they are.
+    /// Creates and lists the instance's files on this host. If `at_rest`, also reconciles the disks with `order`; the
+    /// disks of a running or incoming guest are left as they are.
     pub(crate) fn parts(&self, order: &Order, at_rest: bool) -> Result<Parts, DriverError> {
         let directory = self.directory(order.vm);
         firmware::expect(&order.spec)?;
@@ -115,8 +115,8 @@ impl Inner {
         }
         self.make_network(order, &mut record)?;
         self.must_have_disks(order, &record)?;
-        // Defined anew with the newest spec; never created from XML, since a late creation must
-        // fail when the definition is gone.
+        // Redefine with the newest spec. Never create the domain directly from XML: a late start must fail if the
+        // definition has been removed.
         let parts = self.parts(order, true)?;
         let domain = self.define(order, &parts)?;
         self.note_changes(order, &mut record)?;
@@ -125,7 +125,7 @@ impl Inner {
         record.reboots = record.reboots.max(order.reboots);
         record.generation = Some(order.generation);
         record.ended = None;
-        // Whatever it came from or was on its way to, this is a new guest.
+        // This is a new guest, so clear the state of any earlier migration.
         record = Record {
             blank: false,
             receiving: false,
@@ -135,11 +135,11 @@ impl Inner {
             ..record
         };
         self.records.write(id, &record)?;
-        // Created paused: the last look at the fence comes before the guest's first instruction. What somebody
-        // has saved of an earlier guest is not taken up: this is a new one.
+        // Start paused, so that the last fence check precedes the guest's first instruction. Force a fresh boot: a
+        // managed save of an earlier guest must not be restored.
         let flags = sys::VIR_DOMAIN_START_PAUSED | sys::VIR_DOMAIN_START_FORCE_BOOT;
         if let Err(error) = domain.create_with_flags(flags) {
-            // A start that failed is not one that ended.
+            // Restore the record, so that a failed start does not look like a guest that ended.
             if domain.is_active().is_ok_and(|active| !active) {
                 self.records.write(id, &before)?;
             }
@@ -152,7 +152,7 @@ impl Inner {
             return Err(fenced);
         }
         if let Err(refused) = self.admit(id, order.lease) {
-            // It has not executed: this was no start, and what follows is no end.
+            // The guest has not executed, so record neither a start nor an end.
             self.end(id, Some(&domain), &mut record)?;
             self.records.write(id, &before)?;
             return Err(refused);
@@ -199,15 +199,15 @@ impl Inner {
     }
 
     pub(crate) fn reboot(&self, id: VmId, fence: Fence) -> Result<(), DriverError> {
-        /// A guest that is reset within 10 ms of its first instruction may hang in its firmware for good, as SeaBIOS does
-        /// on QEMU 7.2.
+        /// A guest that is reset within 10 ms of its first instruction may hang in its firmware forever, as SeaBIOS
+        /// does on QEMU 7.2.
         const FIRMWARE: Duration = Duration::from_millis(250);
         let mut record = self.records.claim(id, fence)?;
         if self.inspect(id, &mut record)? != Observed::Running {
             return Err(DriverError::new(ErrorKind::Conflict, "the guest is not running"));
         }
         let domain = self.existing(id)?;
-        // A reset and not a request: a guest that does not listen is the commonest reason to reboot.
+        // A hard reset, because the commonest reason to reboot is a guest that does not respond.
         std::thread::sleep(FIRMWARE);
         domain.reset().map_err(|error| self.failed(&error))?;
         record.reboots += 1;
@@ -240,7 +240,7 @@ impl Inner {
         let seen = self.examine(id, &mut record)?;
         match seen.observed {
             Observed::Running => Ok(()),
-            // Who looks at it next sees why.
+            // The guest stays paused. The next observation shows why.
             Observed::Paused if self.waits_for_room(id, &domain, &seen)? => Ok(()),
             Observed::Paused | Observed::Arrived => {
                 // The guard does not know an adopted guest before its next start, and never ends it.
@@ -259,8 +259,8 @@ impl Inner {
         }
     }
 
-    /// Ends the guest and removes disks and instance; done when libvirt has twice said that it knows
-    /// nothing of it. The files go first, so that an instance that is gone has left none.
+    /// Ends the guest and removes the instance with its disks. Succeeds when libvirt has reported twice that the domain
+    /// is missing. Files are removed first, so that a missing instance never leaves files behind.
     pub(crate) fn release(&self, id: VmId, fence: Fence) -> Result<(), DriverError> {
         let mut record = self.claim_to_end(id, fence)?;
         let domain = self.find(id)?;
@@ -270,8 +270,8 @@ impl Inner {
         }
         if let Some(domain) = domain {
             self.remove_files(id)?;
-            // Also what a backup tool has left, without which libvirt refuses. What UEFI remembers goes with the VM's disks,
-            // now or later, and the TPM's state with the domain.
+            // Also remove what a backup tool may have left, or libvirt refuses. UEFI variables are removed with the
+            // VM's disks, now or later, and the TPM's state with the domain.
             let flags = sys::VIR_DOMAIN_UNDEFINE_KEEP_NVRAM
                 | sys::VIR_DOMAIN_UNDEFINE_MANAGED_SAVE
                 | sys::VIR_DOMAIN_UNDEFINE_SNAPSHOTS_METADATA

@@ -1,4 +1,4 @@
-//! Turns: calls on one instance come one after the other.
+//! Locks that serialise the calls on each instance.
 
 use std::{collections::HashMap, sync::Arc, sync::Mutex};
 
@@ -6,32 +6,32 @@ use domain::id::VmId;
 
 use crate::host::lock;
 
-/// An instance's turn. It is held until its call has ended, also when nobody waits for that any more.
+/// A held instance lock. A call keeps it until it ends, even if its caller has stopped waiting.
 pub(crate) type Turn = tokio::sync::OwnedMutexGuard<()>;
 
-/// Who has a turn, and who waits for one.
+/// The locks that are held or waited for.
 #[derive(Default)]
 pub(crate) struct Turns(Mutex<HashMap<VmId, Arc<tokio::sync::Mutex<()>>>>);
 
 impl Turns {
-    /// Waits for the instance's turn. Whoever stops waiting takes none.
+    /// Waits for an instance's lock. Dropping the future gives up the wait.
     pub(crate) async fn take(&self, id: VmId) -> Turn {
         self.of(id).lock_owned().await
     }
 
-    /// The same for a thread that may block.
+    /// Like `take`, for a blocking thread.
     pub(crate) fn take_blocking(&self, id: VmId) -> Turn {
         self.of(id).blocking_lock_owned()
     }
 
-    /// The instance's turn, if nobody has it.
+    /// Takes an instance's lock if it is free.
     pub(crate) fn try_take(&self, id: VmId) -> Option<Turn> {
         self.of(id).try_lock_owned().ok()
     }
 
     fn of(&self, id: VmId) -> Arc<tokio::sync::Mutex<()>> {
         let mut turns = lock(&self.0);
-        // One that nobody has or waits for is as good as a new one.
+        // Drop locks that are neither held nor waited for.
         turns.retain(|_, turn| Arc::strong_count(turn) > 1);
         turns.entry(id).or_default().clone()
     }
@@ -42,7 +42,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_turn_is_kept_while_somebody_has_it() {
+    fn held_lock_is_kept_and_unused_locks_are_dropped() {
         let (turns, one, other) = (Turns::default(), VmId::from_u128(1), VmId::from_u128(2));
         let turn = turns.try_take(one).unwrap();
         assert!(turns.try_take(one).is_none());

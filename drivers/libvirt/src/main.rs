@@ -1,8 +1,8 @@
 //! The libvirt driver: runs instances on one host, for the node on the same machine.
 //!
-//! It is the one serial point of its host: calls on an instance queue here, and each is checked against
-//! the highest fence ever seen for that instance, which is on the disk before libvirt is called. A call
-//! outlives whoever asked for it, and even this process; so a late one must find the fence raised.
+//! All calls on an instance are serialised here. Each is checked against the highest fence seen for that instance,
+//! which is on disk before libvirt is called. A call can outlive its caller and even this process, so a late call must
+//! find the fence already raised.
 
 mod adopt;
 mod background;
@@ -63,7 +63,7 @@ struct Options {
 }
 
 fn main() -> ExitCode {
-    // What it says is kept in a file.
+    // No colours: the log goes to a file.
     let log = tracing_subscriber::fmt().with_writer(std::io::stderr).with_target(false);
     log.with_ansi(false).init();
     match run(Options::parse()) {
@@ -76,8 +76,8 @@ fn main() -> ExitCode {
 }
 
 fn run(options: Options) -> Result<()> {
-    // The node that has started it takes small pages, which what it starts inherits: a libvirt daemon of a session, and
-    // its guests.
+    // The node disables transparent huge pages, and child processes inherit that. Enable them again for a session
+    // libvirtd and its guests.
     if let Err(error) = rustix::thread::disable_transparent_huge_pages(false) {
         tracing::warn!(%error, "guests may have to do with small pages");
     }
@@ -108,7 +108,7 @@ fn run(options: Options) -> Result<()> {
         .enable_all()
         .build()?;
     let tidy = LibvirtHost::clone(&host);
-    // An earlier process may have ended before it came to that.
+    // An earlier driver process may have died before it removed them.
     runtime.spawn(async move {
         tidy.blocking(|inner| {
             inner.remove_idle_networks();

@@ -1,8 +1,8 @@
-//! Instances that come and go.
+//! Incoming and outgoing migrations.
 //!
-//! libvirt moves a guest from daemon to daemon by itself, so a sending outlives whoever asked for it
-//! and even this process. A guest that has come stands still (`VIR_MIGRATE_PAUSED`): whatever answer
-//! is lost between the daemons, only a resume that we ask for lets it go on.
+//! libvirt migrates a guest from daemon to daemon, so a migration can outlive its caller and even this process. The
+//! guest arrives paused (`VIR_MIGRATE_PAUSED`). Whichever response is lost between the daemons, it runs only when the
+//! driver resumes it.
 
 mod departure;
 mod landing;
@@ -38,16 +38,16 @@ use crate::{
 use landing::Places;
 use watch::Watch;
 
-/// Between two looks at a job.
+/// Interval at which a job is polled.
 const LOOK: Duration = Duration::from_millis(100);
-/// How long an abort waits for what is under way. A blocked connection takes its time.
+/// How long an abort waits for the migration to stop. With a blocked connection that is slow.
 const ABORT_PATIENCE: Duration = Duration::from_secs(30);
-/// How long the process of a guest that has left may take to end.
+/// How long the source's QEMU may take to exit after a migration.
 const END_PATIENCE: Duration = Duration::from_secs(10);
-/// How long a call that a dead process of ours made may take to be seen as a job.
+/// How long a call from a dead driver process may take to appear as a job.
 const LATE_CALL: Duration = Duration::from_secs(2);
 
-/// A sending by this process.
+/// An outgoing migration that this process started.
 #[derive(Debug, Default)]
 pub(crate) struct Sending {
     aborted: AtomicBool,
@@ -64,17 +64,17 @@ impl Sending {
     }
 }
 
-/// Who sends a guest.
+/// Which call performs an outgoing migration.
 enum Begun<'a> {
-    /// The caller.
+    /// This call.
     Ours(Registered<'a>),
-    /// Somebody who asked this process before.
+    /// An earlier call to this process.
     Under,
-    /// libvirt, asked by an earlier process of ours.
+    /// A call of an earlier driver process, which libvirt still executes.
     Elsewhere,
 }
 
-/// A sending that others of this process see; gone when dropped, however it ended.
+/// Makes an outgoing migration visible to other calls until it is dropped.
 struct Registered<'a> {
     inner: &'a Inner,
     vm: VmId,
@@ -98,12 +98,12 @@ impl Inner {
             let message = "the host already has an instance of the VM";
             return Err(DriverError::new(ErrorKind::Conflict, message));
         }
-        // What is left of an earlier stay here counts no more.
+        // Reset any record from an earlier stay of the VM on this host.
         if !record.receiving || record.sending || record.at_rest {
             record = Record {
                 fence: record.fence,
                 generation: Some(order.generation),
-                // It has been started, though not here.
+                // The guest was started on another host.
                 starts: 1,
                 reboots: order.reboots,
                 receiving: true,
@@ -119,7 +119,7 @@ impl Inner {
         Ok(Landing { address, definition: Places::of(order, &parts).write()? })
     }
 
-    /// Sends a guest, or waits for a sending that is under way.
+    /// Migrates a guest, or waits for the migration that is already running.
     fn send(&self, departure: &Departure) -> Result<(), DriverError> {
         let vm = departure.vm;
         let begun = {
@@ -147,8 +147,8 @@ impl Inner {
         self.await_end(vm)
     }
 
-    /// Waits for the process of a guest that has left: libvirt may forget the guest a moment before it has ended, and
-    /// until then nobody can be told that it is gone.
+    /// Waits for the source's QEMU to exit. libvirt may remove the domain slightly earlier, and the guest must not be
+    /// reported as ended until then.
     fn await_end(&self, vm: VmId) -> Result<(), DriverError> {
         let process = self.records.read(vm)?.and_then(|record| record.process);
         if let Some(process) = process {
@@ -157,7 +157,7 @@ impl Inner {
         Ok(())
     }
 
-    /// Makes sure that a guest may be sent, and notes that it is. Runs in the instance's turn.
+    /// Checks that a guest may be migrated, and records the migration. Runs under the instance's lock.
     fn begin_to_send(&self, departure: &Departure) -> Result<Begun<'_>, DriverError> {
         let vm = departure.vm;
         let mut record = self.records.claim(vm, departure.fence)?;
@@ -167,7 +167,7 @@ impl Inner {
         let domain = self.existing(vm)?;
         let observed = self.inspect(vm, &mut record)?;
         if observed == Observed::Arrived {
-            // Until then QEMU has not opened its disks, and before 9.2 it dies when it is to send them.
+            // QEMU has not opened the disks yet, and before 9.2 it crashes if asked to send them.
             let message = "the guest arrived paused; resume it first, then migrate it";
             return Err(DriverError::new(ErrorKind::Conflict, message));
         }
@@ -206,7 +206,8 @@ impl Inner {
         Ok(Begun::Ours(Registered { inner: self, vm, sending }))
     }
 
-    /// Sends a guest, in a thread of its own that nothing but the end of the process ends early.
+    /// Runs and monitors the migration. The libvirt call has its own thread, which only the exit of the process
+    /// interrupts.
     fn carry(&self, departure: &Departure, sending: &Sending) -> Result<(), DriverError> {
         let domain = self.existing(departure.vm)?;
         let traveller = self.connections.open()?;
@@ -268,7 +269,7 @@ impl Inner {
         }
     }
 
-    /// Notes how a sending ended. A guest that is still here has not been sent.
+    /// Records the end of a migration. A guest that is still here has not been migrated.
     fn end_sending(&self, vm: VmId) -> Result<(), DriverError> {
         let _turn = self.turns.take_blocking(vm);
         let Some(domain) = self.find(vm)? else { return Ok(()) };
@@ -287,14 +288,13 @@ impl Inner {
         }
     }
 
-    /// Whether a guest is on its way from here, or may be soon.
+    /// Whether an outgoing migration is running or about to start.
     pub(crate) fn is_sending(&self, vm: VmId, domain: &Domain) -> Result<bool, DriverError> {
         Ok(self.sendings().contains_key(&vm)
             || has_job(domain).map_err(|error| self.failed(&error))?)
     }
 
-    /// Ends the QEMU that was started to send the disks of an instance at rest, and could not. Runs in the
-    /// instance's turn.
+    /// Ends the QEMU of a failed migration of a stopped instance. Runs under the instance's lock.
     pub(crate) fn stop_sending_disks(
         &self,
         vm: VmId,
@@ -307,7 +307,7 @@ impl Inner {
         self.records.write(vm, record)
     }
 
-    /// Waits for a sending that another process of ours began.
+    /// Waits for a migration that another call or driver process started.
     fn await_job(&self, vm: VmId) -> Result<(), DriverError> {
         while let Some(domain) = self.find(vm)? {
             if !has_job(&domain).map_err(|error| self.failed(&error))? {
@@ -321,7 +321,7 @@ impl Inner {
 
     fn abort(&self, vm: VmId) -> Result<(), DriverError> {
         let begun = Instant::now();
-        // One of a process of ours that is dead may still be on its way to libvirt.
+        // A call from a dead driver process may still be on its way to libvirt.
         let mut late = self.records.read(vm)?.is_some_and(|record| record.sending);
         while begun.elapsed() < ABORT_PATIENCE {
             let ours = self.sendings().get(&vm).cloned();
@@ -360,12 +360,12 @@ impl Migration for LibvirtHost {
 
     async fn send(&self, departure: &Departure) -> Result<(), DriverError> {
         let departure = departure.clone();
-        // It goes on when nobody waits for it any more.
+        // The migration continues if the caller stops waiting.
         self.call(Kind::Send, None, move |inner| inner.send(&departure)).await
     }
 
     async fn abort(&self, vm: VmId, fence: Fence) -> Result<(), DriverError> {
-        // From here on no sending under a lower fence begins.
+        // From here on, no migration can start under a lower fence.
         self.on_instance(vm, move |inner| inner.records.claim(vm, fence)).await?;
         self.call(Kind::Act, None, move |inner| inner.abort(vm)).await
     }

@@ -1,5 +1,5 @@
-//! When a host has the networks that `nat` means: each from when a VM first needs it, a project's own until the last of
-//! its VMs is gone.
+//! Creates and removes the `nat` networks. Each is created when a VM first needs it. A project's own network is removed
+//! with its last VM on the host.
 
 mod address;
 mod nat;
@@ -18,7 +18,7 @@ use nat::Known;
 use subnet::Subnet;
 
 impl Inner {
-    /// Notes which network of its project's own a VM has, if any. It is not removed while the VM is here.
+    /// Records the VM's isolated project network, if any, so that it is not removed while the VM is here.
     pub(crate) fn note_network(
         &self,
         order: &Order,
@@ -32,7 +32,7 @@ impl Inner {
         Ok(())
     }
 
-    /// Makes the network of a guest that is to be started.
+    /// Creates the network of a guest that is about to start.
     pub(crate) fn make_network(
         &self,
         order: &Order,
@@ -42,8 +42,8 @@ impl Inner {
         nat::name(order).map_or(Ok(()), |name| self.ensure_network(&name))
     }
 
-    /// Makes the networks of a guest that comes. It may have been started before its project was isolated, and keeps what it
-    /// had then.
+    /// Creates the networks of an incoming guest. This includes the shared one, which the guest still uses if it was
+    /// started before its project was isolated.
     pub(crate) fn make_networks(
         &self,
         order: &Order,
@@ -53,7 +53,7 @@ impl Inner {
         record.network.as_ref().map_or(Ok(()), |_| self.ensure_network(nat::SHARED))
     }
 
-    /// Makes the networks that a definition names, of whatever time it is.
+    /// Creates the networks that a definition names, however old the definition is.
     pub(crate) fn make_named_networks(
         &self,
         definition: &str,
@@ -64,13 +64,13 @@ impl Inner {
         named.try_for_each(|name| self.ensure_network(name))
     }
 
-    /// Sees to it that a network is there and active.
+    /// Ensures that a network exists and is active.
     fn ensure_network(&self, name: &str) -> Result<(), DriverError> {
         let network = self.defined_network(name)?;
         let is_active = || network.is_active().map_err(|error| self.failed(&error));
         if !is_active()?
             && let Err(error) = network.create()
-            // Somebody else may have been faster.
+            // A concurrent call may have started it.
             && !is_active()?
         {
             return Err(self.failed(&error));
@@ -78,7 +78,7 @@ impl Inner {
         Ok(())
     }
 
-    /// One that libvirt has, or now gets. What it has it keeps over restarts, with the addresses.
+    /// Looks up a network, or defines it. A defined network keeps its subnet across restarts.
     fn defined_network(&self, name: &str) -> Result<Network, DriverError> {
         let _others_wait = lock(&self.networks);
         let connect = self.connect()?;
@@ -89,12 +89,12 @@ impl Inner {
         connect.define_network_xml(&definition).map_err(|error| self.failed(&error))
     }
 
-    /// What routes lead to, and networks have that are not active now.
+    /// The subnets of the host's routes and of all libvirt networks, including inactive ones.
     fn taken_subnets(&self) -> Result<Vec<Subnet>, DriverError> {
         let routes = std::fs::read_to_string("/proc/net/fib_trie");
         let mut taken = subnet::routes(&routes.map_err(io("the host's routes"))?);
         for network in self.all_networks()? {
-            // One that is removed meanwhile has none.
+            // Skip a network that was removed meanwhile.
             taken.extend(self.known_network(&network).iter().flat_map(Known::subnets));
         }
         Ok(taken)
@@ -108,7 +108,7 @@ impl Inner {
         Known::read(&network.xml_desc(0).map_err(|error| self.failed(&error))?)
     }
 
-    /// Removes the networks of projects that have no VM here any more. What cannot be removed is left for the next time.
+    /// Removes the networks of projects without VMs on this host. Failures are left for the next call.
     pub(crate) fn remove_idle_networks(&self) {
         if let Err(error) = self.remove_idle() {
             tracing::warn!(%error, "projects without VMs on this host may still have networks");
@@ -116,7 +116,7 @@ impl Inner {
     }
 
     fn remove_idle(&self) -> Result<(), DriverError> {
-        // Whoever needs one has noted that before it looks whether it is there.
+        // No race: a call that needs a network records that before it checks whether the network exists.
         let _others_wait = lock(&self.networks);
         let failed = |error| self.failed(&error);
         let needed = self.records.networks()?;

@@ -1,4 +1,4 @@
-//! What there is on the host.
+//! Observes all instances, foreign domains and the inventory of the host.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -25,12 +25,11 @@ impl Inner {
         Ok(told(id, &record, &seen))
     }
 
-    /// All instances of which anything is left, be it only files, and those whose QEMU must be ended. Each is
-    /// looked at for itself, and nothing is waited for: not for an instance that is being worked on, and not for a
-    /// QEMU.
+    /// Observes every instance that has a domain or files, and lists those whose leftover QEMU must be ended. An error
+    /// affects only its own instance. Never waits for an instance's lock or for QEMU.
     pub(crate) fn observe_all(&self) -> Result<(Overview, Vec<VmId>), DriverError> {
         self.listen()?;
-        // In this order: an instance that is being made has its files first, one that is released has them last.
+        // List files before domains: a new instance gets its files first, and a released one loses them last.
         let mut ids = self.with_files()?;
         let mut domains = self.domains()?;
         domains.retain(|id, domain| self.has_taken(*id, domain));
@@ -89,7 +88,7 @@ impl Inner {
         domains.into_iter().map(named).collect::<Result<_, _>>().map_err(|error| libvirt(&error))
     }
 
-    /// Forgets the records of instances that are long gone.
+    /// Deletes the records of instances that were removed long ago.
     fn forget_idle_records(&self, there: &BTreeSet<VmId>) {
         let forgotten = lock(&self.idle).round(&self.records, there);
         for id in forgotten {
@@ -101,7 +100,7 @@ impl Inner {
         }
     }
 
-    /// Whether it is an instance that was noted.
+    /// Whether a domain is an instance and has a record.
     fn has_taken(&self, id: VmId, domain: &Domain) -> bool {
         self.records.has(id) && self.is_ours(id, domain)
     }
@@ -117,7 +116,7 @@ impl Inner {
             let (name, uuid) = (domain.name()?, domain.uuid_string()?);
             Ok(Foreign { name, uuid, running: domain.is_active()?, ..Foreign::default() })
         };
-        // One that goes away meanwhile is not there.
+        // Skip a domain that has disappeared meanwhile.
         let domains = self.foreign_domains()?.into_iter().take(FOREIGN_MAX);
         Ok(domains.filter_map(|domain| told(domain).ok()).collect())
     }

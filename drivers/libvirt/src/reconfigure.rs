@@ -1,7 +1,6 @@
-//! Disks and cards of an instance change while it is there.
+//! Changes the disks and NICs of an existing instance.
 //!
-//! Each step looks at what is there and does what is missing. So a call that was interrupted anywhere is made again, and
-//! goes on.
+//! Each step checks the current state and does only what is missing, so an interrupted call can be repeated.
 
 use async_trait::async_trait;
 use domain::{
@@ -68,7 +67,8 @@ impl Inner {
         self.records.write(order.vm, &record)
     }
 
-    /// Where its disks are libvirt learns with the next start. Whoever migrates it before needs that, too.
+    /// Redefines a stopped guest whose disks have changed. The next start would do that too, but a migration may come
+    /// first.
     fn redefine(&self, order: &Order, domain: &Domain) {
         let define = || {
             if has(&live::disks(domain)?, &self.wanted(order)?) {
@@ -81,7 +81,7 @@ impl Inner {
         }
     }
 
-    /// Notes that all is as the order says.
+    /// Records that the changes in `order` are complete.
     pub(crate) fn note_changes(
         &self,
         order: &Order,
@@ -93,7 +93,7 @@ impl Inner {
         self.note_stacks(order, record)
     }
 
-    /// The same for a guest that is there.
+    /// Reconfigures a running or paused guest.
     fn change(
         &self,
         order: &Order,
@@ -101,15 +101,16 @@ impl Inner {
         domain: &Domain,
         runs: bool,
     ) -> Result<(), DriverError> {
-        // First of all: a layer that has begun on one disk must not be merged before it has on the others, whoever dies.
+        // Record this first: even after a crash, a snapshot layer that exists on one disk must not be merged before it
+        // exists on the others.
         self.note_stacks(order, record)?;
         self.records.write(order.vm, record)?;
         self.repair_layers(order.vm, record, domain)?;
         if !order.disks.may_move() {
-            // A move was given up.
+            // A move was cancelled.
             self.stop_mirrors(domain)?;
         }
-        // One that keeps a device holds nothing else up.
+        // A volume that the guest does not release must not block the other changes.
         let released = self.detach(order, record, domain);
         self.attach(order, domain)?;
         self.begin_layers(order, record, domain, runs)?;
@@ -158,7 +159,7 @@ impl Inner {
         Ok(())
     }
 
-    /// libvirt would also make a disk smaller, and cut off what lies there.
+    /// Grows disks. Checks the size first, because libvirt would also shrink a disk and cut off its data.
     fn grow(&self, order: &Order, domain: &Domain) -> Result<(), DriverError> {
         let failed = |error| self.failed(&error);
         let attached = live::disks(domain)?;
@@ -175,7 +176,7 @@ impl Inner {
     }
 }
 
-/// Whether a definition has the disks that are wanted, and no volume beside them: another VM may have that by now.
+/// Whether a definition has all wanted disks and no other volume, which another VM may be using by now.
 fn has(attached: &[live::Attached], wanted: &[Wanted]) -> bool {
     let is_wanted = |disk: &live::Attached| {
         let first = layer::of(&disk.file).0;
@@ -229,7 +230,7 @@ mod tests {
         check(&[root], &[root, data], false);
         check(&[root, data], &[root], false);
         check(&[root, "/state/volumes/1.7/disk.qcow2"], &[root, data], false);
-        // The seed, and what somebody else has attached.
+        // The seed and disks attached outside NovaCron are ignored.
         check(&[root, "/vm/seed.iso", "/srv/other.qcow2"], &[root], true);
     }
 }

@@ -1,5 +1,5 @@
-//! The durable record of each instance: above all the highest fence seen. It outlives the instance for a while, so
-//! that a call that was under way for long cannot bring a released instance back.
+//! The durable record of each instance, above all the highest fence seen. It outlives the instance for a while, so that
+//! a delayed call cannot recreate a released instance.
 
 use std::{
     collections::{BTreeSet, HashMap},
@@ -19,21 +19,21 @@ use crate::{
     libvirt::error::io,
 };
 
-/// The newest version of records that this driver knows. The first release denies fields that it does not know, so
-/// a record says its version only when it has such a field:
+/// The newest record version that this driver supports. The first release rejects unknown fields, so a record states
+/// its version only if it has a newer field:
 ///
 /// | version | new |
 /// |---|---|
-/// | 1, absent | what the first release has |
+/// | 1, absent | the fields of the first release |
 /// | 2 | `blank`, `network`, `changes`, `frozen`, `stacks`, `held`, `foreign` |
 /// | 3 | `Held::Repair` |
 const VERSION: u32 = 3;
 
-/// What must be known of an instance whatever libvirt remembers.
+/// State of an instance that is kept independently of libvirt.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub(crate) struct Record {
-    /// Set when it is written.
+    /// Set by `Records::write`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) version: Option<u32>,
     pub(crate) fence: Fence,
@@ -41,41 +41,42 @@ pub(crate) struct Record {
     pub(crate) generation: Option<u32>,
     pub(crate) starts: u32,
     pub(crate) reboots: u32,
-    /// How it ended, where libvirt would say it otherwise or forget it.
+    /// How the guest ended, in case libvirt reports it differently or forgets it.
     pub(crate) ended: Option<Ended>,
     pub(crate) released: bool,
-    /// Its disks were made under this record, and it was not started since: nobody has written to them.
+    /// The disks were created under this record and the guest has not started since, so they are unwritten.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(crate) blank: bool,
-    /// Nothing is ours yet: a domain of its id is somebody else's, who may have it adopted.
+    /// A domain with this id is foreign: it has not been adopted yet.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(crate) foreign: bool,
-    /// It was made to receive a guest, which has not been let go on yet.
+    /// The instance was created for an incoming guest, which has not been resumed yet.
     pub(crate) receiving: bool,
-    /// Its guest is being sent away, or was.
+    /// The guest is being migrated away, or has been.
     pub(crate) sending: bool,
-    /// What is sent are the disks of an instance at rest: its QEMU was started for that, and never executes.
+    /// A stopped instance is being migrated. Its QEMU was started only to send the disks, and never executes.
     pub(crate) at_rest: bool,
-    /// What executes the guest, or did.
+    /// The guest's current or last QEMU process.
     pub(crate) process: Option<Process>,
-    /// The network of its project's own that it has.
+    /// The VM's isolated project network.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) network: Option<String>,
-    /// How many of the changes of its disks and cards are done.
+    /// The number of completed changes to disks and NICs.
     #[serde(skip_serializing_if = "is_none")]
     pub(crate) changes: u32,
-    /// The newest layer that began with the guest's file systems frozen.
+    /// The newest snapshot layer that was created with the guest's file systems frozen.
     #[serde(skip_serializing_if = "is_first")]
     pub(crate) frozen: Layer,
-    /// Its disks, while any of them has layers that may be merged.
+    /// The disks, while any of them has layers that may be merged.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) stacks: Option<Stacks>,
-    /// How we hold its guest for a moment. Written before, and gone after: whoever finds it lets the guest go.
+    /// Why the driver has briefly paused or frozen the guest. Written before and cleared afterwards, so that a later
+    /// call or driver process resumes the guest.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) held: Option<Held>,
 }
 
-/// Disks, and what is to stay of them.
+/// Disks, and the layers that must not be merged.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Stacks {
@@ -84,22 +85,22 @@ pub(crate) struct Stacks {
     pub(crate) disks: Vec<Disk>,
 }
 
-/// How a guest is held.
+/// Why the driver has paused or frozen a guest.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) enum Held {
     /// Its file systems are frozen.
     Frozen,
-    /// It stands still until this file is gone, which it does not write any more, or writes again.
+    /// Paused for a merge's pivot, until this layer is removed or the guest is known to still write it.
     Still(PathBuf),
-    /// It stands still until it is certain whether it writes to the copy of a disk.
+    /// Paused until it is certain whether the guest writes to a disk's copy.
     Crossing(Crossing),
     /// It is paused until QEMU writes its newest layers again.
     Repair(Repair),
 }
 
 impl Held {
-    /// Whether the guest stands still, which nobody has asked for.
+    /// Whether the guest is paused only for the driver's own purposes.
     pub(crate) const fn is_still(&self) -> bool {
         match self {
             Held::Still(_) => true,
@@ -153,7 +154,7 @@ impl Records {
     pub(crate) fn read(&self, id: VmId) -> Result<Option<Record>, DriverError> {
         match std::fs::read(self.path(id)) {
             Ok(bytes) => Record::parse(&bytes).map(Some).map_err(|why| {
-                // Without the fence nobody may act on the instance: better no call than a stale one.
+                // Without the fence, a stale call cannot be recognised, so refuse all calls.
                 DriverError::new(ErrorKind::Permanent, format!("the record of {id} {why}"))
             }),
             Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok(None),
@@ -161,7 +162,7 @@ impl Records {
         }
     }
 
-    /// Checks the fence and raises it, on the disk, before anything is done under it.
+    /// Checks the fence and raises it durably. Must precede any action under that fence.
     pub(crate) fn claim(&self, id: VmId, fence: Fence) -> Result<Record, DriverError> {
         let known = self.read(id)?;
         let mut record = known.clone().unwrap_or_default();
@@ -177,8 +178,8 @@ impl Records {
         Ok(record)
     }
 
-    /// The same for calls that make something: a late one must not bring back what was released
-    /// under its own fence.
+    /// Like `claim`, for calls that create an instance. A released instance needs a strictly higher fence, so that a
+    /// late call cannot recreate it.
     pub(crate) fn claim_to_make(&self, id: VmId, fence: Fence) -> Result<Record, DriverError> {
         match self.read(id)? {
             Some(known) if !known.released => return self.claim(id, fence),
@@ -190,9 +191,9 @@ impl Records {
             }
             Some(_) | None => {}
         }
-        // Files of which nothing was written down are not ours to judge.
+        // Files that exist without a record may hold data.
         let blank = !self.0.with_file_name("bodies").join(id.to_string()).exists();
-        // One write: a fence that was raised beside the old end would refuse its own call.
+        // A single write: a raised fence in a record that is still released would refuse a retry of this call.
         let record = Record { fence, blank, ..Record::default() };
         self.write(id, &record)?;
         Ok(record)
@@ -224,17 +225,17 @@ impl Records {
         written.map_err(io("the record"))
     }
 
-    /// The instances that have one.
+    /// The instances that have a record.
     pub(crate) fn ids(&self) -> Vec<VmId> {
         self.written().map(|(id, _)| id).collect()
     }
 
-    /// Whether there is one, be it damaged: then the instance is ours.
+    /// Whether an instance has a record, even a damaged one.
     pub(crate) fn has(&self, id: VmId) -> bool {
         self.path(id).exists()
     }
 
-    /// The networks that any of them has.
+    /// The project networks that the records name.
     pub(crate) fn networks(&self) -> Result<BTreeSet<String>, DriverError> {
         let mut networks = BTreeSet::new();
         for file in std::fs::read_dir(&self.0).map_err(io("the records"))? {
@@ -252,7 +253,7 @@ impl Records {
         }
     }
 
-    /// When each was written.
+    /// The modification time of each record.
     fn written(&self) -> impl Iterator<Item = (VmId, SystemTime)> {
         let files = std::fs::read_dir(&self.0).into_iter().flatten().flatten();
         files.filter_map(|file| {
@@ -262,16 +263,16 @@ impl Records {
     }
 }
 
-/// How long a record is kept after the last call for an instance of which nothing is left.
+/// How long a record is kept after the last call for an instance that no longer exists.
 ///
-/// It is there for late calls. The longest begins with what the node knew when its host's lease was renewed for
-/// the last time, which is two minutes ago at most, and is five attempts, each of a call and a look that may take two
-/// minutes: 22 minutes in all. What a node does that was paused for longer finds its lease over: it may make an
-/// instance, which then belongs to no VM and is removed, but starts none.
+/// The record protects against late calls. A call is based on what the node knew at its last lease renewal, at most 2
+/// minutes earlier. It has 5 attempts, each a call and an observation of up to 2 minutes: 22 minutes in all. A node
+/// that was paused for longer finds its lease expired. It may still create an instance, which belongs to no VM and is
+/// removed, but it cannot start one.
 const KEPT: Duration = Duration::from_secs(3_600);
 
-/// Records of which nothing else is left, as they were at the last round. Only the time of this process
-/// counts; of the files' times only that they are the same.
+/// Records without an instance, as of the last round. Age is measured by this process's clock; modification times are
+/// only compared for equality.
 #[derive(Default)]
 pub(crate) struct Idle {
     since: Option<Instant>,
@@ -279,7 +280,7 @@ pub(crate) struct Idle {
 }
 
 impl Idle {
-    /// Those that can be forgotten: neither there, nor written since the last round, which was long enough ago.
+    /// Returns the records to delete: without an instance, and unchanged since the last round, at least `KEPT` ago.
     pub(crate) fn round(&mut self, records: &Records, there: &BTreeSet<VmId>) -> Vec<VmId> {
         if self.since.is_some_and(|since| since.elapsed() < KEPT) {
             return Vec::new();

@@ -1,10 +1,10 @@
-//! The driver as a program: what it is started with wrongly it says at once, and ends.
+//! The driver exits at once with a clear message if its options are wrong.
 #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
 use std::process::Command;
 
 #[test]
-fn a_wrong_start_is_told() {
+fn invalid_options_fail_at_startup() {
     let state = tempfile::tempdir().unwrap();
     for (option, value, expected) in [
         ("--virt-type", "xen", "[possible values: kvm, qemu]"),

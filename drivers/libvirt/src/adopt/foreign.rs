@@ -1,5 +1,4 @@
-//! What a domain that is not ours would be as a VM: what our definition can say of it, what it cannot, and what stands in
-//! the way.
+//! Converts a foreign domain's XML into a VM spec, and lists the settings that are lost and the obstacles to adoption.
 
 use std::path::Path;
 
@@ -11,15 +10,15 @@ use domain::{
 use drivers::{ADOPTED, Adoptable, DriverError, ErrorKind};
 use roxmltree::{Document, Node};
 
-/// What must be asked of the host to understand a definition.
+/// Looks up the networks and disks that a definition names.
 pub(crate) trait Around {
     /// The bridge of one of libvirt's networks.
     fn bridge(&self, network: &str) -> Option<String>;
-    /// The size of the disk in a file, MiB, or why it cannot be taken over.
+    /// Returns the disk's size, MiB, or the reason why it cannot be adopted.
     fn disk(&self, file: &Path) -> Result<u32, String>;
 }
 
-/// Devices that each of our guests has, or that are looked at one by one.
+/// Devices that every NovaCron guest has, or that are checked separately.
 const KNOWN_DEVICES: [&str; 14] = [
     "emulator",
     "disk",
@@ -36,7 +35,7 @@ const KNOWN_DEVICES: [&str; 14] = [
     "panic",
     "tpm",
 ];
-/// The same of a definition's other parts.
+/// Like `KNOWN_DEVICES`, for the top-level elements.
 const KNOWN_PARTS: [&str; 18] = [
     "name",
     "uuid",
@@ -58,7 +57,6 @@ const KNOWN_PARTS: [&str; 18] = [
     "seclabel",
 ];
 
-/// A definition that is being read.
 struct Reader<'a, 'b> {
     around: &'a dyn Around,
     devices: Node<'b, 'b>,
@@ -110,19 +108,19 @@ fn text<'b>(node: Node<'b, 'b>, name: &str) -> &'b str {
     child(node, name).and_then(|child| child.text()).unwrap_or_default().trim()
 }
 
-/// An attribute of a child, or nothing.
+/// An attribute of a child element; empty if missing.
 fn of<'b>(node: Node<'b, 'b>, name: &str, attribute: &str) -> &'b str {
     child(node, name).and_then(|child| child.attribute(attribute)).unwrap_or_default()
 }
 
-/// Those that are plugged in now.
+/// The current number of vCPUs, not the maximum.
 fn vcpus(domain: Node<'_, '_>) -> u32 {
     let count = child(domain, "vcpu");
     let now = count.and_then(|count| count.attribute("current").or(count.text()));
     now.and_then(|now| now.trim().parse().ok()).unwrap_or(1)
 }
 
-/// libvirt writes KiB, whatever it was told.
+/// libvirt always writes KiB, whatever unit the domain was defined with.
 fn memory_mib(domain: Node<'_, '_>) -> u32 {
     let kib: u64 = text(domain, "memory").parse().unwrap_or_default();
     u32::try_from(kib.div_ceil(1_024)).unwrap_or(u32::MAX)
@@ -178,7 +176,7 @@ impl Reader<'_, '_> {
         let has_all =
             cpu.and_then(|cpu| cpu.attribute("mode")).is_some_and(|it| it.starts_with("host"));
         if has_all || !is_plain {
-            // Whatever it had of this host it has then, too.
+            // The host's CPU model keeps every feature that the guest had on this host.
             CPU_HOST.clone_into(&mut self.found.spec.cpu);
         }
         if cpu.is_some_and(|cpu| child(cpu, "numa").is_some()) {
@@ -198,7 +196,7 @@ impl Reader<'_, '_> {
 
     fn disks(&mut self) {
         let mut disks: Vec<_> = children(self.devices, "disk").collect();
-        // What it boots from is its first one.
+        // The boot disk becomes the first disk.
         disks.sort_by_key(|disk| of(*disk, "boot", "order").parse().unwrap_or(u32::MAX));
         let mut sizes = Vec::new();
         let mut buses = Vec::new();
@@ -229,7 +227,7 @@ impl Reader<'_, '_> {
         self.buses(&buses);
     }
 
-    /// The size of a disk, or why it cannot be taken over.
+    /// Returns the disk's size, MiB, or the reason why it cannot be adopted.
     fn disk(&self, disk: Node<'_, '_>, file: &str) -> Result<u32, String> {
         const CONVERT: &str = "shut the guest down, copy it with `qemu-img convert -O qcow2`, and name the copy in \
                                `virsh edit`";
@@ -254,7 +252,7 @@ impl Reader<'_, '_> {
         self.around.disk(Path::new(file))
     }
 
-    /// All of them are on one bus.
+    /// Chooses one bus for all disks, from the bus of the first.
     fn buses(&mut self, disks: &[(&str, &str)]) {
         let is_old = |bus: &str| matches!(bus, "ide" | "sata");
         let bus = if disks.first().is_some_and(|(_, bus)| is_old(bus)) { "sata" } else { "virtio" };
@@ -301,11 +299,11 @@ impl Reader<'_, '_> {
         }
     }
 
-    /// Whatever else it has, by name.
+    /// Handles the TPM, and lists the remaining unsupported devices and elements as lost.
     fn others(&mut self, domain: Node<'_, '_>) {
         if let Some(tpm) = child(self.devices, "tpm") {
             self.found.spec.tpm = true;
-            // libvirt keeps its state by the domain's id.
+            // libvirt stores an emulated TPM's state by domain id, so that state is kept.
             if (of(tpm, "backend", "type"), of(tpm, "backend", "version")) != ("emulator", "2.0") {
                 self.lose("its TPM: it gets a new one, without the keys");
             }
@@ -327,7 +325,7 @@ impl Reader<'_, '_> {
             names.dedup();
             names
         };
-        // Newer libvirt gives each q35 machine this one.
+        // Newer libvirt adds this watchdog to every q35 machine.
         let has_own =
             children(self.devices, "watchdog").all(|it| it.attribute("model") == Some("itco"));
         for name in elements(self.devices, &KNOWN_DEVICES) {

@@ -1,7 +1,7 @@
-//! The disks that a VM is to have, and how they become so while no guest has them open.
+//! Reconciles a VM's disks with the desired state while no guest has them open.
 //!
-//! Each step makes one file whole before it has its name, and the next one begins with what the files say. So whoever comes
-//! after a crash goes on where it was.
+//! Each step completes one file before giving it its final name, and the next step starts from the files that exist. So
+//! a call after a crash resumes where the last one stopped.
 
 use std::path::{Path, PathBuf};
 
@@ -23,30 +23,30 @@ use crate::{
     record::{Record, Stacks},
 };
 
-/// Most layers that a guest reads through: each is one more place to look for what was written.
+/// Longest backing chain. Every layer adds a lookup to reads.
 const LAYERS_MAX: usize = 32;
 
-/// A disk as an order wants it.
+/// A disk and its desired size.
 pub(crate) struct Wanted {
     pub(crate) disk: Disk,
-    /// It only grows.
+    /// Disks only grow.
     pub(crate) size_mib: u32,
 }
 
 impl Inner {
-    /// Where the disks lie that a VM was made with.
+    /// The directory of the VM's own disks.
     pub(crate) fn place(&self, order: &Order) -> Result<PathBuf, DriverError> {
         let on_host = || self.own_directory(order.vm, order.disks.copy);
         Ok(self.pools.directory(order)?.unwrap_or_else(on_host))
     }
 
-    /// The disks that a VM was made with, each where it counts.
+    /// The current copy of each of the VM's own disks.
     pub(crate) fn own_disks(&self, order: &Order) -> Result<Vec<Disk>, DriverError> {
         let own = disk::own(order, &self.place(order)?).into_iter();
         own.map(|disk| self.that_counts(order, disk, order.disks.may_count.as_ref())).collect()
     }
 
-    /// A disk where it counts, if it may have moved.
+    /// Returns the current copy of a disk: the one in `copy` if the disk has already moved there, else `disk`.
     pub(crate) fn that_counts(
         &self,
         order: &Order,
@@ -71,8 +71,8 @@ impl Inner {
         Ok(wanted)
     }
 
-    /// Makes the disks that are missing; the answer is what the guest is to write, and its volumes. Disks of a guest at rest are
-    /// brought in line with the order.
+    /// Creates missing disks. Returns the top layers of the VM's own disks, and its volumes. If `at_rest`, also
+    /// reconciles layers and sizes with `order`.
     pub(crate) fn disks(
         &self,
         order: &Order,
@@ -103,13 +103,13 @@ impl Inner {
         };
         let volumes = order.disks.volumes.iter().zip(volume::targets()).map(device);
         let written = own.iter().map(Disk::written).collect::<Result<Vec<_>, _>>()?;
-        // The definition says of all what holds where the log has them, and one may have moved already.
+        // The definition treats all disks as being where the log says they are, but one may already have moved.
         let is_qemus = |file: &&PathBuf| order.spec.pool.is_some() || self.is_pooled(file);
         written.iter().filter(is_qemus).try_for_each(|file| self.give_to_qemu(file))?;
         Ok((written, volumes.collect::<Result<_, DriverError>>()?))
     }
 
-    /// Brings the disks of a guest at rest in line with the order: layers that are to begin, a way back, sizes.
+    /// Reconciles the disks of a stopped guest with `order`: creates snapshot layers, rolls back and resizes.
     pub(crate) fn arrange(&self, order: &Order) -> Result<(), DriverError> {
         let back = order.disks.rollback;
         for Wanted { disk, size_mib } in self.wanted(order)? {
@@ -128,11 +128,11 @@ impl Inner {
                     None => top,
                     Some(to) => match disk.stack()?.below(to) {
                         Some(below) => below,
-                        // It was attached later, and stays as it is.
+                        // The disk was attached after the snapshot and is not rolled back.
                         None => continue,
                     },
                 };
-                // Nothing is merged before the way back is gone.
+                // Skip the limit during a rollback: no layers are merged until it has finished.
                 if order.disks.rollback.is_none() {
                     may_grow(&disk, top)?;
                 }
@@ -144,7 +144,7 @@ impl Inner {
         Ok(())
     }
 
-    /// Begins a layer of a disk.
+    /// Creates `layer` on top of `on`.
     pub(crate) fn begin(
         &self,
         order: &Order,
@@ -157,7 +157,7 @@ impl Inner {
         self.own_if_pooled(&file)
     }
 
-    /// Notes which disks have layers that may be merged, now or later.
+    /// Records which disks have layers that may be merged, now or later.
     pub(crate) fn note_stacks(
         &self,
         order: &Order,
@@ -178,7 +178,7 @@ impl Inner {
     }
 }
 
-/// Refuses a layer more than a guest should read through.
+/// Fails if the chain under `top` already has `LAYERS_MAX` layers.
 pub(crate) fn may_grow(disk: &Disk, top: Layer) -> Result<(), DriverError> {
     if disk.stack()?.chain(top).count() < LAYERS_MAX {
         return Ok(());
@@ -191,7 +191,7 @@ pub(crate) fn may_grow(disk: &Disk, top: Layer) -> Result<(), DriverError> {
     Err(DriverError::new(ErrorKind::Transient, message))
 }
 
-/// Removes a file, and sees to it that it stays away.
+/// Removes a file and syncs its directory.
 pub(crate) fn remove(file: &Path) -> Result<(), DriverError> {
     match std::fs::remove_file(file) {
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok(()),
@@ -200,7 +200,7 @@ pub(crate) fn remove(file: &Path) -> Result<(), DriverError> {
     }
 }
 
-/// Waits until a file, or what a directory names, outlasts a loss of power.
+/// Syncs a file or directory, so that it survives a power loss.
 pub(crate) fn sync(path: &Path) -> Result<(), DriverError> {
     let synced = std::fs::File::open(path).and_then(|file| file.sync_all());
     synced.map_err(io("the VM's disk"))

@@ -1,5 +1,5 @@
-//! Layers of a guest at rest are merged by `qemu-img`, in a process that a start ends at any time: the upper layer hides what
-//! the lower one got.
+//! Merges the layers of a stopped guest with `qemu-img commit`. A start may kill that process at any time. This is safe
+//! because the upper layer still hides everything that was written to the lower one.
 
 use std::{
     os::unix::process::CommandExt,
@@ -29,12 +29,12 @@ use crate::{
     record::Stacks,
 };
 
-/// A merge that is under way, or was.
+/// A running or finished merge.
 #[derive(Debug)]
 pub(crate) struct Commit {
     top: PathBuf,
     is_called_off: AtomicBool,
-    /// Whether it has done it.
+    /// Set when the process has ended: true if it succeeded.
     done: OnceLock<bool>,
 }
 
@@ -45,7 +45,7 @@ impl Commit {
         let top_file = disk.file(top);
         let mut commit = Command::new("qemu-img");
         commit.args(["commit", "-q", "-f", "qcow2", "-r", &format!("{MIB_PER_S}M")]);
-        // By the name that the upper one has for it. Without it everything goes into the image.
+        // Name the base as the upper layer does. Without `-b`, everything would be committed into the image.
         commit.args(["-b", &disk.name(base), &disk.name(top)]);
         commit.current_dir(top_file.parent().unwrap_or(&top_file));
         commit.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
@@ -55,7 +55,7 @@ impl Commit {
             done: OnceLock::new(),
         });
         let told = it.clone();
-        // A thread that lives as long as the process: it ends with whoever has begun it.
+        // The child is killed when the thread that spawned it exits, so this thread lives as long as the child.
         std::thread::Builder::new()
             .name("merge".to_owned())
             .spawn(move || {
@@ -82,10 +82,10 @@ impl Commit {
     }
 }
 
-/// Has a process end when this one does: it would lock the disks for whoever comes next.
+/// Makes a child process die with this one. Otherwise it would keep the disks locked for the next driver process.
 #[allow(unsafe_code, reason = "what is done in the child before it is a program of its own")]
 pub(crate) fn end_with_us(command: &mut Command) -> &mut Command {
-    // SAFETY: it is one system call, and allocates nothing.
+    // SAFETY: the closure makes one system call and does not allocate.
     unsafe {
         command.pre_exec(|| {
             set_parent_process_death_signal(Some(Signal::KILL)).map_err(std::io::Error::from)
@@ -94,8 +94,8 @@ pub(crate) fn end_with_us(command: &mut Command) -> &mut Command {
 }
 
 impl Inner {
-    /// Does the next thing for the layers of a guest at rest. Of disks in pools nothing: without a guest nobody here knows
-    /// whether another host has it.
+    /// Performs the next cleanup step on the layers of a stopped guest. Skips disks in pools: without a local guest,
+    /// the driver cannot know whether another host uses them.
     pub(crate) fn merge_at_rest(&self, id: VmId, stacks: &Stacks) -> Result<Next, DriverError> {
         let under_way = lock(&self.commits).get(&id).cloned();
         let merged = match under_way.as_ref().map(|commit| commit.done.get()) {
@@ -138,7 +138,7 @@ impl Inner {
         Ok(next)
     }
 
-    /// Ends the merging of a guest at rest, and waits for that: its disks are needed.
+    /// Cancels the merge of a stopped guest's layers and waits for it to end, so that the disks can be used.
     pub(crate) fn stop_merging(&self, id: VmId) -> Result<(), DriverError> {
         const PATIENCE: Duration = Duration::from_secs(10);
         let Some(commit) = lock(&self.commits).get(&id).cloned() else { return Ok(()) };
@@ -156,7 +156,7 @@ impl Inner {
     }
 }
 
-/// Has a layer rest on another one that has the same content.
+/// Changes a layer's backing file to `base`, which must have the same content as the old one.
 fn rest_on(disk: &Disk, layer: Layer, base: Layer) -> Result<(), DriverError> {
     let mut rebase = Command::new("qemu-img");
     rebase.args(["rebase", "-q", "-u", "-f", "qcow2", "-F", "qcow2", "-b", &disk.name(base)]);

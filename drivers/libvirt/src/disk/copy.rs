@@ -1,6 +1,6 @@
-//! Files of disks are copied, without anybody waiting.
+//! Copies disk files in the background.
 //!
-//! A copying that nobody asks for any more is given up, and whoever begins it again begins with nothing.
+//! A copy that is no longer polled is cancelled. A new attempt starts from scratch.
 
 use std::{
     fs::{File, OpenOptions},
@@ -37,37 +37,37 @@ use crate::{
     libvirt::error::io,
 };
 
-/// After that nobody asks any more.
+/// A copy is cancelled if it is not polled for this long.
 const FORGOTTEN: Duration = Duration::from_secs(120);
-/// What is read and written at a time, bytes.
+/// Bytes per read and write.
 const CHUNK: usize = 4 << 20;
 
-/// A copy by whose it is, and its number.
+/// The owner of the disks, and the number of the copy.
 pub(crate) type Key = (Whose, u64);
 
-/// What a copying was begun with. A guest that was started since has written more.
+/// The guest's state when a copy started. If it differs later, the guest may have written more.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Found {
     pub(crate) runs: bool,
     pub(crate) starts: u32,
 }
 
-/// A disk that is copied.
+/// A disk to copy.
 #[derive(Clone, Debug)]
 pub(crate) struct Part {
     pub(crate) from: Disk,
     pub(crate) to: Disk,
-    /// The layer that a guest writes. QEMU copies it.
+    /// The layer that a running guest writes. QEMU mirrors it.
     pub(crate) written: Option<Layer>,
 }
 
 type End = Option<Result<(), DriverError>>;
 
-/// A copying that is under way, or was.
+/// A running or finished copy.
 #[derive(Debug)]
 pub(crate) struct Copying {
     pub(crate) found: Found,
-    /// Whether QEMU copies the rest since.
+    /// Whether QEMU has been asked to mirror the top layers.
     pub(crate) is_mirrored: AtomicBool,
     total_bytes: AtomicU64,
     copied_bytes: AtomicU64,
@@ -89,7 +89,7 @@ impl Copying {
         })
     }
 
-    /// How far it is. Until it has ended something remains.
+    /// Returns the progress, and counts as a poll. At least 1 byte remains until the copy has ended.
     pub(crate) fn progress(&self) -> Progress {
         *lock(&self.asked) = Instant::now();
         let total_bytes = self.total_bytes.load(Ordering::Relaxed);
@@ -107,13 +107,13 @@ impl Copying {
         self.end.send_replace(Some(with));
     }
 
-    /// Waits for the end, but not for longer than that; whether it has come.
+    /// Waits for the copy to end. Returns false on timeout.
     pub(crate) async fn ends_within(&self, patience: Duration) -> bool {
         let mut end = self.end.subscribe();
         tokio::time::timeout(patience, end.wait_for(Option::is_some)).await.is_ok()
     }
 
-    /// Has it end soon; whether it has ended.
+    /// Requests cancellation. Returns whether the copy has already ended.
     pub(crate) fn call_off(&self) -> bool {
         self.is_called_off.store(true, Ordering::SeqCst);
         self.end.borrow().is_some()
@@ -130,8 +130,8 @@ impl Copying {
 }
 
 impl Inner {
-    /// Copies the layers that no guest writes. Each rests on another one by its name alone, so they are as good wherever they
-    /// lie together.
+    /// Copies the layers that no guest writes. Backing paths are relative, so the chain stays valid in the new
+    /// directory.
     pub(crate) fn copy_layers(
         &self,
         parts: &[Part],
@@ -141,7 +141,7 @@ impl Inner {
         let mut files = Vec::new();
         for Part { from, to, written } in parts {
             mark::set(to, fence)?;
-            // Of an earlier attempt nobody knows how far it came.
+            // Files from an earlier attempt may be incomplete.
             remove_layers(to)?;
             for layer in from.stack()?.layers().filter(|layer| Some(*layer) != *written) {
                 let (from, to) = (from.file(layer), to.file(layer));
@@ -152,7 +152,7 @@ impl Inner {
         }
         for (from, to) in files {
             let opened = File::open(&from).map_err(io("the disk"))?;
-            // The image that it rests on is of no use elsewhere.
+            // Flatten a layer that is backed by an image, which is not available at the destination.
             match qcow2::backing(&opened).map_err(io("the disk"))? {
                 Some(image) if image.is_absolute() => convert(&from, &to, copying)?,
                 Some(_) | None => copy_file(&from, &to, copying)?,
@@ -174,7 +174,7 @@ fn remove_layers(disk: &Disk) -> Result<(), DriverError> {
     Ok(())
 }
 
-/// Copies a layer with all that it rests on, into one file.
+/// Flattens a layer and its backing chain into one file.
 fn convert(from: &Path, to: &Path, copying: &Copying) -> Result<(), DriverError> {
     const LOOK: Duration = Duration::from_millis(50);
     let failed = |why: String| DriverError::new(ErrorKind::Transient, format!("qemu-img: {why}"));
@@ -198,7 +198,7 @@ fn convert(from: &Path, to: &Path, copying: &Copying) -> Result<(), DriverError>
     sync(to)
 }
 
-/// Copies a file, and leaves out what it leaves out.
+/// Copies a file, preserving holes.
 fn copy_file(from: &Path, to: &Path, copying: &Copying) -> Result<(), DriverError> {
     let source = File::open(from).map_err(io("the disk"))?;
     let copy = OpenOptions::new().write(true).create_new(true).open(to);
@@ -208,7 +208,7 @@ fn copy_file(from: &Path, to: &Path, copying: &Copying) -> Result<(), DriverErro
     let mut chunk = vec![0; CHUNK];
     let mut at = 0;
     while at < size_bytes {
-        // A file system that knows of no holes has data everywhere.
+        // A file system without support for holes reports data everywhere.
         let data = match seek(&source, SeekFrom::Data(at)) {
             Err(Errno::NXIO) => size_bytes,
             data => data.map_err(|error| io("the disk")(error.into()))?.min(size_bytes),
@@ -255,7 +255,7 @@ mod tests {
             |path| std::os::unix::fs::MetadataExt::blocks(&std::fs::metadata(path).unwrap());
         assert!(blocks(&to) <= blocks(&from), "{} of {}", blocks(&to), blocks(&from));
 
-        // Nobody wants it any more.
+        // A cancelled copy fails.
         assert!(copying.call_off());
         let refused = copy_file(&from, &directory.path().join("c"), &copying).unwrap_err();
         assert_eq!(refused.kind, ErrorKind::Conflict);

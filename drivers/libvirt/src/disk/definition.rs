@@ -1,4 +1,4 @@
-//! The definition of a guest at rest, whose disks may have changed since it was written.
+//! Updates the definition of a stopped guest whose disk layers may have changed.
 
 use std::path::Path;
 
@@ -10,7 +10,7 @@ use quick_xml::{
 
 use crate::disk::layer::{self, Disk};
 
-/// A definition with the layers that are written now. What they rest on libvirt finds by itself.
+/// Points each disk at its current top layer, and removes `backingStore` elements: libvirt detects the chain itself.
 #[expect(clippy::wildcard_enum_match_arm, reason = "the enum is another crate's")]
 pub(crate) fn newest(definition: &str) -> Result<String, DriverError> {
     let mut reader = Reader::from_str(definition);
@@ -54,7 +54,7 @@ fn is_layered(file: &str) -> bool {
     Path::new(file).extension().is_some_and(|extension| extension == "qcow2")
 }
 
-/// The file that an element names.
+/// The `file` attribute of an element.
 pub(crate) fn file_of(element: &BytesStart) -> Result<Option<String>, DriverError> {
     let file = element.try_get_attribute("file").map_err(|error| unreadable(&error))?;
     let text = file.map(|file| file.unescape_value().map(|text| text.into_owned()));
@@ -70,7 +70,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_definition_names_what_is_written_now() {
+    fn definition_is_updated_to_the_top_layers() {
         let directory = tempfile::tempdir().unwrap();
         for name in ["root.qcow2", "root.4.qcow2"] {
             std::fs::write(directory.path().join(name), [0; 104]).unwrap();

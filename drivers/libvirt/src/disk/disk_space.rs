@@ -1,4 +1,4 @@
-//! How much room there is on the file systems on which disks lie.
+//! Free space on the file systems that hold disks.
 
 use std::path::Path;
 
@@ -14,7 +14,8 @@ use crate::{
     libvirt::{live, observe::Seen},
 };
 
-/// The file system that has a file or directory. What is kept back for root is not free: QEMU does not run as root.
+/// Size and free space of the file system that holds `path`. Blocks reserved for root are not free, because QEMU does
+/// not run as root.
 pub(crate) fn of(path: &Path) -> Result<Room, DriverError> {
     let about = rustix::fs::statvfs(path).map_err(|error| {
         let message = format!("cannot read how full the disk with {} is: {error}", path.display());
@@ -29,7 +30,7 @@ impl Inner {
         Ok(Space { disk: Some(of(&self.instances)?), pools: self.pools.rooms()? })
     }
 
-    /// Whether a guest was halted because a disk lacks space, and there is none yet: it would be halted again at once.
+    /// Whether the guest was paused by a full disk that is still full. If resumed, it would pause again at once.
     pub(crate) fn waits_for_room(
         &self,
         id: VmId,
@@ -41,9 +42,9 @@ impl Inner {
     }
 }
 
-/// Whether a disk that the guest writes lies where there is no room.
+/// Whether any writable disk of the guest is on a full file system.
 fn has_no_room(domain: &Domain) -> Result<bool, DriverError> {
-    /// What a guest writes in a moment.
+    /// A guest would fill less than this almost at once.
     const LEAST_MIB: u64 = 16;
     let written = live::disks(domain)?.into_iter().filter(|disk| disk.is_written);
     let mut rooms = written.filter_map(|disk| of(&disk.file).ok());

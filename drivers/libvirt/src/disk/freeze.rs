@@ -1,6 +1,6 @@
-//! File systems of a guest that stand still for a moment, so that a snapshot has them whole.
+//! Freezes a guest's file systems briefly, so that a snapshot is consistent.
 //!
-//! A guest that stays frozen is as good as dead, so it is thawed by a thread that waits for nobody for long.
+//! A guest that stays frozen is unusable, so a separate thread thaws it after `FROZEN_MAX` at the latest.
 
 use std::{
     sync::mpsc,
@@ -14,9 +14,9 @@ use virt::domain::Domain;
 
 use crate::host::Inner;
 
-/// How long a guest is frozen at most, counted from when it is asked to freeze.
+/// Longest freeze, counted from the request to freeze.
 const FROZEN_MAX: Duration = Duration::from_secs(10);
-/// How long an agent is given to answer, seconds. libvirt first sees whether it answers at all, for as long.
+/// Timeout of agent commands, seconds. libvirt first pings the agent, with the same timeout.
 const PATIENCE_S: i32 = 4;
 const FREEZE: &str = r#"{"execute":"guest-fsfreeze-freeze"}"#;
 const THAW: &str = r#"{"execute":"guest-fsfreeze-thaw"}"#;
@@ -27,29 +27,30 @@ pub(crate) struct Frozen {
     thawing: JoinHandle<Thawed>,
 }
 
-/// How it was thawed.
+/// The result of thawing.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Thawed {
-    /// Whether the guest was frozen until it was to be thawed.
+    /// Whether the guest stayed frozen until the caller thawed it.
     pub(crate) in_time: bool,
-    /// Whether the guest says that it is thawed.
+    /// Whether the agent confirmed the thaw.
     pub(crate) is_thawed: bool,
 }
 
 impl Inner {
-    /// Freezes a guest's file systems; none when its agent does not do that. After a failure nobody knows.
+    /// Freezes a guest's file systems. Returns `None` if there is no agent or it does not freeze them. After an error
+    /// the guest may be frozen.
     pub(crate) fn freeze(&self, vm: VmId, domain: &Domain) -> Result<Option<Frozen>, DriverError> {
         if !self.listens(domain)? {
             return Ok(None);
         }
-        // With a connection of its own: whoever makes the snapshot may wait for long.
+        // Thawing uses a separate connection, because the snapshot may block the call's own for a long time.
         let connect = self.connections.open()?;
         let far = connect.lookup_domain_by_uuid_string(&vm.to_string());
         let far = far.map_err(|error| self.failed(&error))?;
         let begun = Instant::now();
         if let Err(error) = domain.qemu_agent_command(FREEZE, PATIENCE_S, 0) {
             tracing::info!(%vm, %error, "the guest's agent does not freeze its file systems");
-            // It may do so late.
+            // The freeze may still take effect late.
             return if thaw(&far) { Ok(None) } else { Err(self.failed(&error)) };
         }
         let (over, told) = mpsc::channel();
@@ -71,7 +72,7 @@ impl Frozen {
     }
 }
 
-/// Lets a guest write again, whoever has frozen it; whether it says so.
+/// Thaws a guest's file systems, no matter which process froze them. Returns whether the agent confirmed it.
 pub(crate) fn thaw(domain: &Domain) -> bool {
     let thawed = domain.qemu_agent_command(THAW, PATIENCE_S, 0);
     if let Err(error) = &thawed {

@@ -1,8 +1,8 @@
-//! A disk is a stack of layers, each a qcow2 file that rests on an earlier one. **The highest layer that there is, is the
-//! one that is written**: no list says so, so nothing can disagree with the files.
+//! A disk is a stack of layers, each a qcow2 file backed by an earlier one. **The guest writes to the highest layer
+//! that exists.** This is recorded nowhere else, so nothing can disagree with the files.
 //!
-//! A layer that was begun and not written yet shows what lies below it. So whatever was interrupted, a guest that starts
-//! with the highest one finds what was written last.
+//! A new, unwritten layer shows the content of the layers below it. So after any interruption, a guest that starts from
+//! the highest layer sees its latest writes.
 
 use std::{
     collections::BTreeMap,
@@ -19,18 +19,19 @@ use crate::{disk::qcow2, libvirt::error::io};
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Disk {
-    /// The file that it was made with: `root.qcow2`. Its layer 4 is `root.4.qcow2` beside it.
+    /// The disk's original file, such as `root.qcow2`. Layer 4 is then `root.4.qcow2` in the same directory.
     pub(crate) first: PathBuf,
-    /// The VM's snapshots after this layer have the disk.
+    /// The VM's snapshots after this layer include the disk.
     pub(crate) since: Layer,
-    /// So do the snapshots with these older layers, perhaps of other VMs.
+    /// Layers of older snapshots that also include the disk, possibly snapshots of other VMs.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) earlier: Vec<Layer>,
 }
 
 const SUFFIX: &str = ".qcow2";
 
-/// The first file of the disk that a file is a layer of, and which. A file of any other name is a disk by itself.
+/// Splits a layer's path into the disk's first file and the layer. A file without a layer number is its own first
+/// layer.
 pub(crate) fn of(file: &Path) -> (PathBuf, Layer) {
     let name = file.file_name().and_then(|name| name.to_str()).unwrap_or_default();
     let parts = name.strip_suffix(SUFFIX).and_then(|name| name.rsplit_once('.'));
@@ -45,7 +46,7 @@ pub(crate) fn of(file: &Path) -> (PathBuf, Layer) {
 }
 
 impl Disk {
-    /// One that a VM was made with.
+    /// A disk that the VM was created with.
     pub(crate) fn own(first: PathBuf) -> Disk {
         Disk { first, since: Layer::FIRST, earlier: Vec::new() }
     }
@@ -64,12 +65,12 @@ impl Disk {
         self.first.with_extension(format!("{}{SUFFIX}", layer.as_u64()))
     }
 
-    /// What a file rests on is said by its name alone, so that a directory is whole wherever it lies.
+    /// A layer's file name. Backing paths are only file names, so that a directory of layers can be moved.
     pub(crate) fn name(&self, layer: Layer) -> String {
         self.file(layer).file_name().unwrap_or_default().to_string_lossy().into_owned()
     }
 
-    /// Whether the snapshot with this layer has the disk.
+    /// Whether the snapshot with this layer includes the disk.
     pub(crate) fn is_in(&self, snapshot: Layer) -> bool {
         snapshot > self.since || self.earlier.contains(&snapshot)
     }
@@ -80,7 +81,7 @@ impl Disk {
         self.earlier.iter().chain(newer).copied().collect()
     }
 
-    /// The layers that there are.
+    /// Reads the existing layers from the directory.
     pub(crate) fn stack(&self) -> Result<Stack, DriverError> {
         let mut layers = BTreeMap::new();
         let directory = self.first.parent().unwrap_or(&self.first);
@@ -100,7 +101,7 @@ impl Disk {
         Ok(Stack(layers))
     }
 
-    /// The layer of this disk on which a file rests. The lowest rests on an image, or on nothing.
+    /// The layer that backs `file`. `None` for the lowest layer, which is backed by an image or by nothing.
     fn below(&self, file: &Path) -> Result<Option<Layer>, DriverError> {
         let opened = std::fs::File::open(file).map_err(io("the VM's disk"))?;
         let below = qcow2::backing(&opened).map_err(io("the VM's disk"))?;
@@ -115,7 +116,7 @@ impl Disk {
         }
     }
 
-    /// The file that is written. Of a disk that lacks any part of it nobody may make do with the rest.
+    /// The file of the top layer. Fails if any layer is missing: an incomplete disk must never be used.
     pub(crate) fn written(&self) -> Result<PathBuf, DriverError> {
         let stack = self.stack()?;
         match stack.top() {
@@ -125,7 +126,7 @@ impl Disk {
     }
 }
 
-/// The failure of whoever needs a disk that was written to and is not there.
+/// The error for a missing disk that has been written to.
 pub(crate) fn missing(disk: &Path) -> DriverError {
     let message = format!(
         "the VM's disk {} is missing: mount its file system and start the VM again; if the disk is lost for good, \
@@ -135,46 +136,44 @@ pub(crate) fn missing(disk: &Path) -> DriverError {
     DriverError::new(ErrorKind::Permanent, message)
 }
 
-/// The layers of a disk, and the one on which each rests.
+/// The layers of a disk, each with its backing layer.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Stack(BTreeMap<Layer, Option<Layer>>);
 
-/// What makes a stack smaller and changes nothing for anybody.
+/// A step that removes a layer without changing the content of any disk or snapshot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Tidy {
-    /// Nobody needs the layer.
+    /// The layer is unused.
     Remove(Layer),
-    /// What `top` holds goes into `base`, on which it rests; `above` then rests on `base`, and `top` goes.
+    /// Commits `top` into its backing layer `base`, rebases `above` onto `base`, and removes `top`.
     Merge { top: Layer, base: Layer, above: Option<Layer> },
 }
 
 impl Stack {
-    /// The highest, which is written.
+    /// The highest layer, which the guest writes.
     pub(crate) fn top(&self) -> Option<Layer> {
         self.0.last_key_value().map(|(layer, _)| *layer)
     }
 
-    /// All of them.
     pub(crate) fn layers(&self) -> impl Iterator<Item = Layer> {
         self.0.keys().copied()
     }
 
-    /// The one on which a layer rests.
+    /// The backing layer of `layer`.
     pub(crate) fn below(&self, layer: Layer) -> Option<Layer> {
         self.0.get(&layer).copied().flatten()
     }
 
-    /// Those that are higher than a layer.
     pub(crate) fn higher_than(&self, layer: Layer) -> impl Iterator<Item = Layer> {
         self.0.keys().copied().filter(move |other| *other > layer)
     }
 
-    /// A layer and all that lies below it.
+    /// A layer and its backing chain, from the top down.
     pub(crate) fn chain(&self, layer: Layer) -> impl Iterator<Item = Layer> {
         std::iter::successors(Some(layer), move |layer| self.below(*layer))
     }
 
-    /// Whether it has what each layer rests on, and what the disk was made with.
+    /// Whether the first layer and every backing layer exist.
     fn is_whole(&self) -> bool {
         self.0.contains_key(&Layer::FIRST)
             && self.0.values().flatten().all(|below| self.0.contains_key(below))
@@ -184,7 +183,7 @@ impl Stack {
         self.0.iter().filter(move |(_, below)| **below == Some(layer)).map(|(above, _)| *above)
     }
 
-    /// What can be tidied up. Into a layer that another disk rests on, too, nothing is written.
+    /// Lists the possible cleanup steps. Never merges into a layer that is shared with another disk.
     pub(crate) fn tidy(&self, kept: &[Layer], is_shared: impl Fn(Layer) -> bool) -> Vec<Tidy> {
         let top = self.top();
         let step = |layer: Layer| {
@@ -197,7 +196,7 @@ impl Stack {
                 return Some(Tidy::Remove(layer));
             }
             let base = self.below(layer)?;
-            // What was the highest is not there afterwards, and the one below must be it.
+            // If the top layer is merged, its base must become the highest layer.
             let would_be_written = top != Some(layer)
                 || self.0.keys().rev().nth(1).is_some_and(|highest| *highest == base);
             let is_free = self.above(base).count() == 1 && !is_shared(base);

@@ -1,12 +1,14 @@
-//! Which copy of a disk counts while it is being moved: beside the new one lies a mark for as long as it is behind.
+//! Decides which copy of a moving disk is current. A marker file is next to the new copy for as long as that copy is
+//! behind.
 //!
 //! ```text
-//!  root.7.behind                        there is no disk before the mark
-//!  root.7.behind  root.qcow2            the old copy counts, whatever the new one has
-//!                 root.qcow2            the new one counts: it has all, and its guest goes on only now
+//!  root.7.behind                        the marker is created before the copy
+//!  root.7.behind  root.qcow2            the old copy is current, whatever the new one contains
+//!                 root.qcow2            the new copy is current: it is complete, and only now does the guest resume
 //! ```
 //!
-//! A mark has the fence of whoever owns the disk. A new owner first takes it over: then no earlier one can take it away.
+//! The marker's name contains the fence of the disk's owner. A new owner first renames it to its own fence, so that an
+//! earlier owner can no longer remove it.
 
 use std::{fs::File, io::ErrorKind as Io, path::PathBuf};
 
@@ -44,7 +46,7 @@ fn marks(copy: &Disk) -> Result<Vec<Fence>, DriverError> {
     Ok(marks)
 }
 
-/// Says that a copy is behind, before there is any of it.
+/// Marks a copy as behind. Must be called before any file of the copy is created.
 pub(crate) fn set(copy: &Disk, fence: Fence) -> Result<(), DriverError> {
     let directory = copy.first.parent().unwrap_or(&copy.first);
     std::fs::create_dir_all(directory).map_err(io("the directory of a disk's copy"))?;
@@ -53,7 +55,7 @@ pub(crate) fn set(copy: &Disk, fence: Fence) -> Result<(), DriverError> {
     directory.parent().map_or(Ok(()), sync)
 }
 
-/// Whether a copy counts. Who asks owns the disk.
+/// Whether `copy` is the current copy. Takes over its marker, so the caller must own the disk.
 pub(crate) fn counts(copy: &Disk, fence: Fence) -> Result<bool, DriverError> {
     let marks = marks(copy)?;
     if let Some(newer) = marks.iter().find(|seen| **seen > fence) {
@@ -63,7 +65,7 @@ pub(crate) fn counts(copy: &Disk, fence: Fence) -> Result<bool, DriverError> {
     }
     for older in marks.iter().filter(|seen| **seen < fence) {
         match std::fs::rename(mark(copy, *older), mark(copy, fence)) {
-            // Its owner has taken it away at this moment.
+            // The previous owner has just removed the marker.
             Err(error) if error.kind() == Io::NotFound => return counts(copy, fence),
             taken => taken.map_err(io("the mark of a disk's copy"))?,
         }
@@ -71,7 +73,7 @@ pub(crate) fn counts(copy: &Disk, fence: Fence) -> Result<bool, DriverError> {
     Ok(marks.is_empty() && copy.first.try_exists().map_err(io("the copy of a disk"))?)
 }
 
-/// Has a copy count from now on. It has all that was written, and nobody writes to another one.
+/// Makes `copy` the current copy. It must contain all writes, and nothing may still write to another copy.
 pub(crate) fn clear(copy: &Disk, fence: Fence) -> Result<(), DriverError> {
     match std::fs::remove_file(mark(copy, fence)) {
         Err(error) if error.kind() == Io::NotFound => {
@@ -92,7 +94,7 @@ mod tests {
     }
 
     #[test]
-    fn a_copy_counts_once_its_owner_says_so() {
+    fn copy_becomes_current_when_its_owner_clears_the_marker() {
         let directory = tempfile::tempdir().unwrap();
         let copy = Disk::own(directory.path().join("7/root.qcow2"));
         let other = Disk::own(directory.path().join("7/root-2.qcow2"));
@@ -100,7 +102,7 @@ mod tests {
         set(&copy, fence(1)).unwrap();
         std::fs::write(&copy.first, "").unwrap();
         assert!(!counts(&copy, fence(1)).unwrap());
-        // Another host starts the guest with the old one. What the first one still does is in vain.
+        // Another host starts the guest from the old copy. The first host can no longer switch to the new one.
         assert!(!counts(&copy, fence(2)).unwrap());
         assert_eq!(clear(&copy, fence(1)).unwrap_err().kind, ErrorKind::Fenced);
         assert_eq!(counts(&copy, fence(1)).unwrap_err().kind, ErrorKind::Fenced);

@@ -1,11 +1,11 @@
-//! Layers of which nobody needs the boundary are merged into the ones below, while the guest runs.
+//! Merges layers that no snapshot needs into their backing layers while the guest runs.
 //!
 //! ```text
-//!  1. QEMU copies          0 ◄─ 4      4 is written, and hides what 0 gets
-//!  2. the guest stands still           both say the same
-//!  3. QEMU writes to 0     0    4      whoever starts now takes 4, which is as good: the guest has written nothing since
-//!  4. 4 is removed         0
-//!  5. the guest goes on                the highest is the one that is written
+//!  1. QEMU copies          0 ◄─ 4      the guest writes 4, which hides what is copied into 0
+//!  2. pause the guest                  both have the same content
+//!  3. QEMU pivots to 0     0    4      a start after a crash uses 4, which is safe: the guest has written nothing since
+//!  4. remove 4             0
+//!  5. resume the guest                 it writes to the highest layer again
 //! ```
 
 use std::{
@@ -37,11 +37,11 @@ use crate::{
     record::{Held, Record, Stacks},
 };
 
-/// How long QEMU may take to close a file that it does not write any more.
+/// Time that QEMU gets to close a file after a pivot.
 const CLOSING: Duration = Duration::from_secs(1);
 
 impl Inner {
-    /// Does the next thing that makes a VM's disks smaller. Runs in the instance's turn, and waits for nothing that takes long.
+    /// Performs the next cleanup step on a VM's layers. Runs under the instance's lock and never waits long.
     pub(crate) fn tidy(&self, id: VmId) -> Result<Next, DriverError> {
         let Some(mut record) = self.records.read(id)? else { return Ok(Next::Never) };
         self.let_go(id, &mut record)?;
@@ -49,7 +49,7 @@ impl Inner {
             return Ok(Next::Later);
         }
         let Some(stacks) = record.stacks.clone() else { return Ok(Next::Never) };
-        // Layers are merged by the names that our definition has for them.
+        // Merging needs the disk paths of the driver's own definition, which an adopted guest does not have yet.
         if record.sending || record.receiving || record.runs_as_adopted() {
             return Ok(Next::Later);
         }
@@ -77,7 +77,7 @@ impl Inner {
             self.remove_unwritten(record, disk, top, |layer| !kept.contains(&layer))?;
             let stack = disk.stack()?;
             if stack.top() != Some(top) {
-                // A layer that rests on what is written waits to be given to the guest.
+                // A higher layer exists that the guest has not been switched to yet.
                 next = Next::Later;
                 continue;
             }
@@ -100,7 +100,7 @@ impl Inner {
         Ok(next)
     }
 
-    /// Removes the layers of a disk that nobody needs, or else begins to merge one.
+    /// Removes a disk's unused layers, or else starts one merge.
     fn merge_disk(
         &self,
         record: &Record,
@@ -113,12 +113,12 @@ impl Inner {
         for step in stack.tidy(kept, |layer| is_linked(&disk.file(layer))) {
             match step {
                 Tidy::Remove(layer) => {
-                    // It may have been merged a moment ago.
+                    // The layer may just have been merged, so sync its base first.
                     stack.below(layer).map_or(Ok(()), |below| sync(&disk.file(below)))?;
                     self.remove_unused(record, &disk.file(layer))?;
                     next = Next::Soon;
                 }
-                // What the guest does not read waits until it is at rest.
+                // Layers outside the guest's backing chain are merged only when the guest is stopped.
                 Tidy::Merge { top: merged, base, .. } => {
                     let is_read = stack.chain(top).any(|layer| layer == merged);
                     merge = merge.or(is_read.then_some((merged, base)));
@@ -134,12 +134,13 @@ impl Inner {
         Ok(if waits { Next::Later } else { next })
     }
 
-    /// Lets a guest go on that is held, also by a process of ours that has died. One whose agent is not there stays as it is.
+    /// Finishes the step for which the driver paused or froze a guest, and resumes it, even if an earlier driver
+    /// process began the step. A frozen guest stays frozen while its agent is disconnected.
     pub(crate) fn let_go(&self, id: VmId, record: &mut Record) -> Result<(), DriverError> {
         let Some(held) = record.held.clone() else { return Ok(()) };
         let domain = self.find(id)?;
         let is_active = domain.as_ref().map_or(Ok(false), Domain::is_active);
-        // One that has ended finds each of its layers as it was.
+        // A guest that has ended needs nothing: its layers are valid as they are.
         if let Some(domain) = domain
             && is_active.map_err(|error| self.failed(&error))?
         {
@@ -159,8 +160,8 @@ impl Inner {
         self.records.write(id, record)
     }
 
-    /// Has a guest write to the layer below, if that has all of it, and removes the one that it wrote until now. However far
-    /// an earlier attempt came, it stands still until that is gone.
+    /// Pivots the guest to the backing layer if that is in sync, and removes the old top layer `file`. Wherever an
+    /// earlier attempt stopped, the guest stays paused until the layer that it no longer writes is removed.
     fn pivot(&self, record: &Record, domain: &Domain, file: &Path) -> Result<(), DriverError> {
         let failed = |error| self.failed(&error);
         if !observe::is_still(domain).map_err(failed)? {
@@ -174,7 +175,7 @@ impl Inner {
             tracing::info!(file = %file.display(), %error, "a merge begins anew");
             block_job::stop(domain, &disk.target)?;
         }
-        // What QEMU has open says what it writes; libvirt may not know yet.
+        // QEMU's open files show which layer it writes. libvirt may not know yet.
         let is_open = || record.process.is_some_and(|process| process.has_open(file));
         let is_written =
             live::disks(domain)?.iter().any(writes) && is_open() && !close_if_unused(domain, file)?;
@@ -194,7 +195,7 @@ impl Inner {
             return Err(in_use(file));
         }
         let Some(_lock) = lock(file)? else { return Ok(()) };
-        // In a pool another host may start the VM as soon as our guest is gone. As long as that is there none has.
+        // In a pool, another host may start the VM as soon as the local guest has ended, but not before.
         if self.is_pooled(file) && !record.process.is_some_and(Process::is_alive) {
             return Err(in_use(file));
         }

@@ -1,4 +1,4 @@
-//! What a guest writes is copied by QEMU, until the guest stands still for a moment and goes over to the copy.
+//! Mirrors the layers that a running guest writes, then pauses the guest briefly and pivots it to the copies.
 
 use std::{
     path::{Path, PathBuf},
@@ -36,16 +36,16 @@ use crate::{
     record::{Held, Record},
 };
 
-/// How long QEMU may take to close a file that it does not write any more.
+/// Time that QEMU gets to close a file after a pivot.
 const CLOSING: Duration = Duration::from_secs(1);
 
-/// The layer that a guest writes, and its copy.
+/// A pivot from a guest's top layer to its copy.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Crossing {
     from: PathBuf,
     to: PathBuf,
-    /// Whether the guest goes on afterwards. One that was paused stays so.
+    /// Whether to resume the guest afterwards. False if it was already paused.
     goes_on: bool,
 }
 
@@ -63,7 +63,7 @@ pub(crate) struct Guest<'a> {
 }
 
 impl Inner {
-    /// Does the next thing for a guest's disks.
+    /// Performs the next step of moving a running guest's disks.
     pub(crate) fn move_guest(
         &self,
         errand: &Errand,
@@ -107,7 +107,7 @@ impl Inner {
         Ok(Next::Wait(Progress { remaining_bytes: 1, ..copied }))
     }
 
-    /// Has QEMU copy a layer, and write to both from then on.
+    /// Starts a block copy job: QEMU copies the layer, and then writes to both files.
     fn mirror(
         &self,
         domain: &Domain,
@@ -133,7 +133,7 @@ impl Inner {
         block_job::copy(domain, &disk.target, &device.text()?, below.is_some())
     }
 
-    /// Has the guest go over to the copies, one after the other. It stands still for each.
+    /// Switches the guest to the copied disks one by one, pausing it for each.
     fn cross(
         &self,
         errand: &Errand,
@@ -158,8 +158,8 @@ impl Inner {
         Ok(Next::Done)
     }
 
-    /// Has a guest write to the copy, if that has all of it. However far an earlier attempt came, it stands still until it is
-    /// certain which of both counts.
+    /// Pivots the guest to the copy if that is in sync. Wherever an earlier attempt stopped, the guest stays paused
+    /// until it is certain which copy is current.
     pub(crate) fn finish_crossing(
         &self,
         record: &Record,
@@ -179,7 +179,7 @@ impl Inner {
             tracing::info!(file = %crossing.to.display(), %error, "the copying of a disk begins anew");
             block_job::end(domain, &disk.target, false)?;
         }
-        // What QEMU has open says what it writes; libvirt may not know yet.
+        // QEMU's open files show which copy it writes. libvirt may not know yet.
         let is_open = |file: &Path| record.process.is_some_and(|process| process.has_open(file));
         let begun = Instant::now();
         while is_open(&crossing.from) && is_open(&crossing.to) && begun.elapsed() < CLOSING {
@@ -201,7 +201,7 @@ impl Inner {
         Ok(())
     }
 
-    /// Ends the copying of a guest's disks.
+    /// Cancels the mirror jobs of a guest's disks.
     pub(crate) fn stop_mirrors(&self, domain: &Domain) -> Result<(), DriverError> {
         for disk in live::disks(domain)?.iter().filter(|disk| disk.mirror.is_some()) {
             block_job::end(domain, &disk.target, false)?;
@@ -210,7 +210,7 @@ impl Inner {
     }
 }
 
-/// How far QEMU is with all disks. Nothing remains once it writes to all copies what it writes.
+/// Combined progress of all mirror jobs. No bytes remain once every mirror is in sync.
 fn mirrored(
     domain: &Domain,
     disks: &[(&Attached, Layer)],

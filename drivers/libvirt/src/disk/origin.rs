@@ -1,4 +1,4 @@
-//! Disks that begin as another VM's were. Both VMs then have the same files, which nobody writes any more.
+//! Clones disks from another VM's snapshot. Both VMs then share the same read-only layers.
 
 use std::path::Path;
 
@@ -19,7 +19,7 @@ use crate::{
 };
 
 impl Inner {
-    /// Makes the disks of a VM that begins as another one was. Those that are there already are its own.
+    /// Creates the missing disks of a clone. Existing disks are kept.
     pub(crate) fn take_over(&self, order: &Order) -> Result<(), DriverError> {
         let Some(origin) = order.disks.origin.filter(|_| !order.disks_made) else { return Ok(()) };
         let place = self.place(order)?;
@@ -38,8 +38,8 @@ impl Inner {
         self.free_layers_of(origin.vm)
     }
 
-    /// Ends the merging of layers that the other VM's guest only reads: while one is written, nobody else can open it. None of
-    /// those that both VMs have is merged again, as they have two names now.
+    /// Cancels merges of the source VM's read-only layers, because a layer that is being written cannot be opened by
+    /// the clone. Shared layers are never merged again, since they now have two hard links.
     fn free_layers_of(&self, vm: VmId) -> Result<(), DriverError> {
         self.stop_merging(vm)?;
         let Some(domain) = self.find(vm)? else { return Ok(()) };
@@ -54,8 +54,8 @@ impl Inner {
         Ok(())
     }
 
-    /// Both VMs then have the same files, which nobody writes any more. The lowest one comes last: without it there is no
-    /// disk, and with it there is all of it.
+    /// Creates the clone's top layer and hard-links the shared layers. The lowest layer is linked last, so the disk is
+    /// either missing or complete.
     fn take_over_disk(
         &self,
         order: &Order,

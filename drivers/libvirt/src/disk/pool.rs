@@ -1,4 +1,4 @@
-//! The pools that this host sees.
+//! The storage pools of this host.
 
 use std::{
     collections::BTreeMap,
@@ -27,7 +27,7 @@ impl Pools {
         Pools { directories: directories.into_iter().collect(), look: Mutex::default() }
     }
 
-    /// One that does not answer holds one caller up and no more.
+    /// Allows one caller at a time, so that a hung mount blocks only one.
     fn look(&self) -> Result<MutexGuard<'_, ()>, DriverError> {
         match self.look.try_lock() {
             Ok(look) => Ok(look),
@@ -39,7 +39,7 @@ impl Pools {
         }
     }
 
-    /// How full those are that are mounted.
+    /// Size and free space of the mounted pools.
     pub(crate) fn rooms(&self) -> Result<BTreeMap<PoolId, Room>, DriverError> {
         let _look = self.look()?;
         let mounted = self.directories.values();
@@ -48,7 +48,7 @@ impl Pools {
         Ok(mounted.collect())
     }
 
-    /// Those that are mounted.
+    /// Ids of the mounted pools.
     pub(crate) fn identities(&self) -> Result<BTreeMap<Name, PoolId>, DriverError> {
         let _look = self.look()?;
         let mounted = self.directories.iter().filter_map(|(name, directory)| {
@@ -63,7 +63,7 @@ impl Pools {
         Ok(mounted.collect())
     }
 
-    /// Where the disks of a VM lie, if it has a pool.
+    /// The directory of a VM's disks, if they are in a pool.
     pub(crate) fn directory(&self, order: &Order) -> Result<Option<PathBuf>, DriverError> {
         let Some(name) = &order.spec.pool else { return Ok(None) };
         let id = order.pool.ok_or_else(|| {
@@ -75,7 +75,7 @@ impl Pools {
         Ok(Some(pool::directory_of(self.mounted(name, id)?, order.vm, order.disks.copy)))
     }
 
-    /// Where a pool is mounted, if it is the one meant.
+    /// Returns a pool's mount point. Fails unless the pool that is mounted there has this id.
     pub(crate) fn mounted(&self, name: &Name, id: PoolId) -> Result<&Path, DriverError> {
         let failed = |message: String| DriverError::new(ErrorKind::Transient, message);
         let missing = || failed(format!("the host has no pool {name}"));
@@ -108,7 +108,7 @@ impl Pools {
     }
 }
 
-/// `NAME=DIRECTORY`, of which the directory must be absolute.
+/// Parses `NAME=DIRECTORY`. The directory must be absolute.
 pub(crate) fn read(text: &str) -> Result<(Name, PathBuf), String> {
     let (name, directory) = text.split_once('=').ok_or("use NAME=DIRECTORY")?;
     let name = Name::new(name).map_err(|error| error.to_string())?;

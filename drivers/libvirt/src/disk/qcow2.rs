@@ -1,4 +1,4 @@
-//! What the head of a qcow2 file says.
+//! Reads qcow2 headers.
 
 use std::{
     ffi::OsString,
@@ -8,10 +8,10 @@ use std::{
     path::PathBuf,
 };
 
-/// The file that a qcow2 file rests on, if it rests on one.
+/// The backing file of a qcow2 file, if any.
 ///
 /// # Errors
-/// When it cannot be read.
+/// If the header cannot be read.
 pub(crate) fn backing(file: &File) -> io::Result<Option<PathBuf>> {
     let (mut offset, mut length) = ([0; 8], [0; 4]);
     file.read_exact_at(&mut offset, 8)?;
@@ -20,32 +20,32 @@ pub(crate) fn backing(file: &File) -> io::Result<Option<PathBuf>> {
     if offset == 0 {
         return Ok(None);
     }
-    // More than that QEMU does not take.
+    // QEMU's limit.
     const BYTES_MAX: u32 = 1_023;
     let mut name = vec![0; usize::try_from(length.min(BYTES_MAX)).unwrap_or(0)];
     file.read_exact_at(&mut name, offset)?;
     Ok(Some(OsString::from_vec(name).into()))
 }
 
-/// The size of the disk that a qcow2 file holds.
+/// The virtual size of a qcow2 disk.
 ///
 /// # Errors
-/// When it cannot be read.
+/// If the header cannot be read.
 pub(crate) fn size_bytes(file: &File) -> io::Result<u64> {
     const SIZE: u64 = 24;
     number(file, SIZE)
 }
 
-/// Whether nothing was ever written to a qcow2 file: no part of the disk has a place in it.
+/// Whether a qcow2 file was never written to: its L1 table is empty.
 ///
 /// # Errors
-/// When it cannot be read.
+/// If the header or the table cannot be read.
 pub(crate) fn is_blank(file: &File) -> io::Result<bool> {
     const TABLE_LENGTH: u64 = 36;
     const TABLE: u64 = 40;
     let mut length = [0; 4];
     file.read_exact_at(&mut length, TABLE_LENGTH)?;
-    // QEMU takes tables up to 32 MiB.
+    // QEMU limits the table to 32 MiB.
     let entries = usize::try_from(u32::from_be_bytes(length)).unwrap_or(0).min(4 << 20);
     let mut table = vec![0; entries * 8];
     file.read_exact_at(&mut table, number(file, TABLE)?)?;
@@ -63,7 +63,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_disk_says_what_it_rests_on() {
+    fn backing_file_is_read_from_the_header() {
         let file = tempfile::tempfile().unwrap();
         file.write_all_at(&[0; 104], 0).unwrap();
         assert_eq!(backing(&file).unwrap(), None);
@@ -74,7 +74,7 @@ mod tests {
     }
 
     #[test]
-    fn a_disk_says_its_size_and_whether_it_was_written() {
+    fn size_and_blankness_are_read_from_the_header() {
         let file = tempfile::tempfile().unwrap();
         file.write_all_at(&[0; 104], 0).unwrap();
         file.write_all_at(&(5_u64 << 20).to_be_bytes(), 24).unwrap();

@@ -1,16 +1,17 @@
-//! Disks go to another pool, or back to their host: a volume, or all that a VM was made with.
+//! Moves a volume, or all of a VM's own disks, to another pool or back to the host.
 //!
 //! ```text
-//!  1. what nobody writes is copied as files       0 ◄─ 4       0 ◄─ 4?      a mark says that the copy is behind
-//!  2. QEMU copies what the guest writes           0 ◄─ 4 ════▶ 0 ◄─ 4?
-//!  3. nothing remains; the log lets the copy take the place
-//!  4. the guest stands still                      both say the same
-//!  5. QEMU writes to the copy alone               0    4       0 ◄─ 4?      whoever starts now takes the old one, which is as good
-//!  6. the mark goes                               0    4       0 ◄─ 4       from now on the copy
-//!  7. the guest goes on, and the log is told
+//!  1. copy the read-only layers as files     0 ◄─ 4       0 ◄─ 4?      a marker says that the copy is behind
+//!  2. QEMU mirrors the top layer             0 ◄─ 4 ════▶ 0 ◄─ 4?
+//!  3. in sync; the log allows the pivot
+//!  4. pause the guest                        both have the same content
+//!  5. QEMU writes only to the copy           0    4       0 ◄─ 4?      a start now uses the old copy, which is equal
+//!  6. remove the marker                      0    4       0 ◄─ 4       the new copy is current
+//!  7. resume the guest, report to the log
 //! ```
 //!
-//! Of a guest at rest all layers are copied as files, and of step 4 to 7 only the mark is left. Each disk goes by itself.
+//! For a stopped guest, all layers are copied as files, and steps 4 to 7 only remove the marker. Each disk pivots
+//! separately.
 
 use std::{
     sync::Arc,
@@ -41,16 +42,16 @@ use crate::{
     record::Record,
 };
 
-/// How long an answer waits for files: most are small.
+/// How long a call waits for file copies before it returns their progress. Most files are small.
 const PATIENCE: Duration = Duration::from_secs(2);
 
-/// What is next.
+/// The next step of a move.
 pub(crate) enum Next {
-    /// All disks are where they are to be.
+    /// All disks are at the destination.
     Done,
-    /// It is under way.
+    /// The move is in progress.
     Wait(Progress),
-    /// These files come first.
+    /// These files must be copied first.
     Copy(Found, Vec<Part>),
 }
 
@@ -58,7 +59,7 @@ pub(crate) enum Next {
 struct Owner<'a> {
     order: &'a Order,
     record: Record,
-    /// Its guest, if it has one.
+    /// The domain, if the guest is running or paused.
     guest: Option<Domain>,
 }
 
@@ -69,7 +70,7 @@ impl Owner<'_> {
 }
 
 impl LibvirtHost {
-    /// Does the next thing, or looks how far that is. Done when all disks are whole where they go, and used there.
+    /// Advances a move and returns its progress. `None` when all disks are complete and current at the destination.
     pub(crate) async fn relocate(
         &self,
         errand: &Errand,
@@ -93,7 +94,7 @@ impl LibvirtHost {
         }
     }
 
-    /// Begins, unless somebody was quicker.
+    /// Starts a copy, or returns the one that a concurrent call has started.
     fn begin_copying(&self, errand: &Errand, found: Found, parts: Vec<Part>) -> Arc<Copying> {
         let key = key(errand);
         let mut copies = lock(&self.host.copies);
@@ -137,14 +138,15 @@ impl Inner {
                 self.settle_at_rest(errand, owner.as_ref(), &parts, &copying)
             }
         };
-        // Whoever comes after a failure begins anew.
+        // After a failure, the next call starts over.
         if matches!(next, Ok(Next::Done) | Err(_)) {
             lock(&self.copies).remove(&key(errand));
         }
         next
     }
 
-    /// The copying that is under way, or was, and has found the guest as it is now.
+    /// Returns the running or finished copy. If the guest was started or stopped since, a running copy is cancelled and
+    /// a finished one is discarded.
     fn copied(&self, key: Key, found: Found) -> Result<Option<Arc<Copying>>, DriverError> {
         let Some(copying) = lock(&self.copies).get(&key).cloned() else { return Ok(None) };
         match copying.ended() {
@@ -163,7 +165,7 @@ impl Inner {
         }
     }
 
-    /// The disks that are not yet where they go.
+    /// The disks that have not moved yet.
     fn parts_to_move(
         &self,
         errand: &Errand,
@@ -189,7 +191,7 @@ impl Inner {
         Ok(parts)
     }
 
-    /// Claims the VM whose disks move, and has its layers stay as they are until then.
+    /// Claims the VM whose disks move, and stops merging its layers for the duration of the move.
     fn owner<'a>(&self, order: &'a Order) -> Result<Owner<'a>, DriverError> {
         let conflict = |message: &str| Err(DriverError::new(ErrorKind::Conflict, message));
         let mut record = self.records.claim(order.vm, order.fence)?;
@@ -218,7 +220,7 @@ impl Inner {
         Ok(Owner { order, record, guest })
     }
 
-    /// All layers are copied of disks that nobody writes.
+    /// Completes the move of disks that no guest writes, after all layers have been copied.
     fn settle_at_rest(
         &self,
         errand: &Errand,
@@ -236,7 +238,7 @@ impl Inner {
         Ok(Next::Done)
     }
 
-    /// What UEFI remembers lies with the disks in a pool.
+    /// Copies the UEFI variable store, which is kept with the disks if they are in a pool.
     fn copy_nvram(&self, order: &Order, errand: &Errand) -> Result<(), DriverError> {
         let directory = self.directory(order.vm);
         let Some(from) = self.nvram(order, &directory)?.filter(|file| file.exists()) else {
@@ -252,7 +254,7 @@ impl Inner {
         sync(&to)
     }
 
-    /// Ends the copying of a VM's disks, and waits for that: QEMU opens none that are read so.
+    /// Cancels the copies of a VM's disks and waits for them to end. QEMU cannot open a disk that is being copied.
     pub(crate) fn stop_copying(&self, order: &Order) -> Result<(), DriverError> {
         const PATIENCE: Duration = Duration::from_secs(10);
         const LOOK: Duration = Duration::from_millis(20);
@@ -260,7 +262,7 @@ impl Inner {
             Whose::Vm(vm) => vm == order.vm,
             Whose::Volume(id) => order.disks.volumes.iter().any(|it| it.volume == id),
         };
-        // The lock is not kept while we wait.
+        // Do not hold the lock while waiting.
         let copies: Vec<Arc<Copying>> = {
             let copies = lock(&self.copies);
             copies.iter().filter(|(key, _)| is_its(key.0)).map(|(_, it)| it.clone()).collect()
@@ -276,7 +278,7 @@ impl Inner {
         Ok(())
     }
 
-    /// Has a copying end, before its files are removed.
+    /// Cancels a copy before its files are removed. Fails until the copy has ended.
     pub(crate) fn call_off_copy(&self, key: Key) -> Result<(), DriverError> {
         let Some(copying) = lock(&self.copies).get(&key).cloned() else { return Ok(()) };
         if !copying.call_off() {

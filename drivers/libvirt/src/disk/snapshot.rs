@@ -1,7 +1,8 @@
-//! Layers that begin while a guest has the disks: all of them at one moment.
+//! Live snapshots: adds a layer to all disks of a running guest atomically.
 //!
-//! The files are whole before QEMU is asked, and QEMU takes all of them or none. Of files that it has not taken nothing was
-//! written yet, so the next attempt makes them anew, and a guest that starts with them finds what lies below.
+//! The files are complete before QEMU is called, and QEMU switches to all of them or none. Files that it has not
+//! switched to are still unwritten. So the next attempt can recreate them, and a guest that starts from them sees the
+//! layers below.
 
 use std::path::PathBuf;
 
@@ -40,7 +41,7 @@ struct Disks {
     disk: Vec<Part>,
 }
 
-/// A disk, and whether it gets a layer: libvirt gives one to each disk that is not named.
+/// A disk, and whether it gets a layer. Every disk is listed, because libvirt adds a layer to unlisted ones.
 #[derive(Serialize)]
 struct Part {
     #[serde(rename = "@name")]
@@ -62,14 +63,14 @@ struct Format {
 /// A disk that gets a layer.
 struct Next {
     disk: Disk,
-    /// Its name in the definition.
+    /// The target name in the definition.
     target: String,
-    /// What the guest writes until then.
+    /// The top layer before the snapshot.
     top: Layer,
 }
 
 impl Inner {
-    /// Begins the layers that are to be kept and have not begun, one after the other.
+    /// Takes the snapshots whose layers the guest does not have yet, in order.
     pub(crate) fn begin_layers(
         &self,
         order: &Order,
@@ -155,7 +156,7 @@ impl Inner {
         domain.create_snapshot_xml(snapshot, FLAGS).map(drop).map_err(|error| self.failed(&error))
     }
 
-    /// Has the guest write to the new files.
+    /// Switches the guest to the new files, with its file systems frozen if possible.
     fn take_files(
         &self,
         order: &Order,
@@ -190,8 +191,8 @@ impl Inner {
         taken
     }
 
-    /// Removes layers above the one that a guest writes: they were begun and never given to it. One that was written to is
-    /// somebody else's work, and stays.
+    /// Removes layers above `top`, which were created but never given to the guest. Fails on a layer with data: another
+    /// process wrote it, so it must be kept.
     pub(crate) fn remove_unwritten(
         &self,
         record: &Record,
@@ -232,14 +233,14 @@ fn not_frozen() -> DriverError {
     DriverError::new(ErrorKind::Transient, message)
 }
 
-/// The failure of a guest that has other disks than it is to have.
+/// The error for a guest that lacks one of its disks.
 pub(crate) fn without(disk: &Disk) -> DriverError {
     let message =
         format!("the guest does not have the disk {}; stop and start the VM", disk.first.display());
     DriverError::new(ErrorKind::Conflict, message)
 }
 
-/// Which layer of a disk a guest writes, and its name for the disk; none when it does not have the disk.
+/// The layer of `disk` that the guest writes, and the disk's target name. `None` if the disk is not attached.
 pub(crate) fn written(attached: &[Attached], disk: &Disk) -> Option<(Layer, String)> {
     let old = old_name(&disk.first);
     attached.iter().find_map(|attached| {

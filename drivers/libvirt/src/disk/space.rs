@@ -1,4 +1,4 @@
-//! Whether a guest that its disk has halted lacks space.
+//! Detects whether a guest's disk error was caused by a full file system.
 #![allow(unsafe_code, reason = "a call of libvirt that the virt crate has not")]
 
 use std::ffi::c_void;
@@ -10,31 +10,31 @@ use virt::{domain::Domain, error::Error, sys};
 use crate::host::Inner;
 
 unsafe extern "C" {
-    /// Of the C library, whose memory libvirt hands out.
+    /// The C library's `free`, for memory that libvirt allocates.
     fn free(memory: *mut c_void);
 }
 
 impl Inner {
-    /// Whether a disk of the guest has failed because no space is left. QEMU is asked, so this may take long.
+    /// Whether a disk of the guest has failed for lack of space. Queries QEMU, so it may block.
     pub(crate) fn lacks_space(&self, id: VmId) -> Result<bool, DriverError> {
         lacks_space(&self.existing(id)?).map_err(|error| self.failed(&error))
     }
 }
 
 fn lacks_space(domain: &Domain) -> Result<bool, Error> {
-    // More than a guest has.
+    // More than any guest has.
     const DISKS_MAX: usize = 64;
     let none = sys::virDomainDiskError { disk: std::ptr::null_mut(), error: 0 };
     let mut errors = [none; DISKS_MAX];
     let most = u32::try_from(DISKS_MAX).unwrap_or(0);
-    // SAFETY: the domain lives as long as the reference, and the array has as many places as libvirt is told.
+    // SAFETY: the reference keeps the domain alive, and the array has `most` elements.
     let count =
         unsafe { sys::virDomainGetDiskErrors(domain.as_ptr(), errors.as_mut_ptr(), most, 0) };
     if count < 0 {
         return Err(Error::last_error());
     }
     for error in &errors {
-        // SAFETY: each name is the caller's, or null where libvirt has written none.
+        // SAFETY: each name is owned by the caller, or is null if libvirt did not set it.
         unsafe { free(error.disk.cast()) };
     }
     let full = |error: &sys::virDomainDiskError| {

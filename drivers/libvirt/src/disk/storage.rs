@@ -1,4 +1,4 @@
-//! The disks of this host: whose they are, which are missing, and which are set aside for people.
+//! The host's disks: their owner, checks for missing disks, and orphaned disks.
 
 use std::{
     collections::BTreeSet,
@@ -25,12 +25,12 @@ use crate::{
     record::Record,
 };
 
-/// In the directory of disks that were set aside: what they are, and how the guest was defined.
+/// Files next to orphaned disks: their description, and the guest's definition.
 const NOTE: &str = "orphan.json";
 const DEFINITION: &str = "domain.xml";
 
 impl Inner {
-    /// Where the driver keeps everything.
+    /// The driver's state directory.
     pub(crate) fn state(&self) -> &Path {
         self.instances.parent().unwrap_or(&self.instances)
     }
@@ -43,9 +43,9 @@ impl Inner {
         owner::read(self.state()).map_err(io("the owner's mark"))
     }
 
-    /// Takes over all that lies here.
+    /// Makes `owner` the owner of all disks on this host.
     pub(crate) fn own(&self, owner: &Owner) -> Result<(), DriverError> {
-        // The new owner may not know the images that they rest on, and would drop the files.
+        // Link the backing images first: the new owner may not know them, and would delete the files.
         for entry in std::fs::read_dir(&self.instances).map_err(io("the directory of VMs"))? {
             let instance = entry.map_err(io("the directory of VMs"))?.path();
             if let Err(error) = disk::keep_base(&instance) {
@@ -55,7 +55,7 @@ impl Inner {
         owner::write(self.state(), owner).map_err(io("the owner's mark"))
     }
 
-    /// Refuses to make disks anew that a guest has written to.
+    /// Fails if disks that a guest may have written are missing, so that they are not recreated empty.
     pub(crate) fn must_have_disks(
         &self,
         order: &Order,
@@ -66,7 +66,8 @@ impl Inner {
             || record.starts > 0
             || record.sending
             || record.receiving;
-        // A pool has a rule of its own. Of an instance that an older program made nobody knows whether it was started.
+        // Pools are checked in `ensure_in_pool`. For an instance from an older release, it is unknown whether it was
+        // started.
         if order.spec.pool.is_some() || !started && (record.blank || self.find(order.vm)?.is_none())
         {
             return Ok(());
@@ -74,7 +75,7 @@ impl Inner {
         disk::must_be_there(&self.own_disks(order)?)
     }
 
-    /// Removes an instance and keeps its disks, unless nobody has written to them.
+    /// Removes an instance and keeps its disks as orphaned disks, unless they were never written.
     pub(crate) fn set_aside(&self, aside: &Aside, fence: Fence) -> Result<(), DriverError> {
         let id = aside.vm;
         let mut record = self.claim_to_end(id, fence)?;
@@ -114,7 +115,7 @@ impl Inner {
         Ok(orphans)
     }
 
-    /// An instance that nobody has set aside.
+    /// Describes an instance that is not placed on this host but has not been removed.
     fn stray(&self, vm: VmId, observed: Observed) -> Result<Orphan, DriverError> {
         let running = match observed {
             Observed::Running | Observed::Paused | Observed::Incoming | Observed::Arrived => true,
@@ -145,7 +146,7 @@ impl Inner {
     }
 }
 
-/// What a domain says of its VM.
+/// The VM's project and name, from the domain's metadata.
 #[derive(Default, Deserialize)]
 pub(crate) struct Named {
     #[serde(rename = "@project")]
@@ -162,8 +163,8 @@ impl Named {
     }
 }
 
-/// Says in an instance's directory what will be known of it, and how its guest was defined, with the paths of where it
-/// goes.
+/// Writes the orphan's description and the guest's definition into `directory`. Paths in the definition point to
+/// `kept`.
 fn write_note(
     aside: &Aside,
     domain: Option<&Domain>,
@@ -197,7 +198,7 @@ fn read_note(directory: &Path, id: String) -> Orphan {
     Orphan { id, vm, size_bytes: size(directory), running: false, ..orphan.unwrap_or_default() }
 }
 
-/// Moves a directory so that after a crash it is in one of both places.
+/// Moves a directory durably. After a crash it is at exactly one of the two paths.
 fn move_to(from: &Path, to: &Path) -> std::io::Result<()> {
     let above = to.parent().unwrap_or(to);
     std::fs::create_dir_all(above)?;
@@ -207,7 +208,7 @@ fn move_to(from: &Path, to: &Path) -> std::io::Result<()> {
     from.parent().map_or(Ok(()), |above| File::open(above)?.sync_all())
 }
 
-/// What would be free without a directory, bytes. What has another name elsewhere stays.
+/// Bytes that deleting a directory would free. Files with other hard links are not counted.
 fn size(directory: &Path) -> u64 {
     const BLOCK_BYTES: u64 = 512;
     let Ok(entries) = std::fs::read_dir(directory) else { return 0 };
@@ -229,14 +230,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_domain_says_whose_it_is() {
+    fn metadata_gives_project_and_name() {
         let text = r#"<novacron:body xmlns:novacron="https://x" project="p" vm="1" name="web" fence="3"/>"#;
         let named: Named = quick_xml::de::from_str(text).unwrap();
         assert_eq!((&*named.project, &*named.name), ("p", "web"));
     }
 
     #[test]
-    fn disks_move_with_what_is_known_of_them() {
+    fn orphaned_disks_keep_their_description() {
         let state = tempfile::tempdir().unwrap();
         let (from, to) = (state.path().join("bodies/1"), state.path().join("orphans/1.2"));
         std::fs::create_dir_all(&from).unwrap();
@@ -253,7 +254,7 @@ mod tests {
         let orphan = read_note(&to, "1.2".to_owned());
         assert_eq!((&*orphan.vm, &*orphan.name, &*orphan.why), ("1", "web", "so"));
         assert!((1 << 20..1 << 21).contains(&orphan.size_bytes), "{orphan:?}");
-        // What nobody has noted is still there to be deleted.
+        // Disks without a description are still listed, so that they can be deleted.
         std::fs::remove_file(to.join(NOTE)).unwrap();
         assert_eq!(read_note(&to, "1.2".to_owned()).vm, "1");
     }

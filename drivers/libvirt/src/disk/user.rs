@@ -1,7 +1,8 @@
-//! The user that QEMU runs as. Disks in pools are its own for good.
+//! The user that QEMU runs as, which permanently owns disks in pools.
 //!
-//! libvirt gives a disk to QEMU when a guest starts, and takes it back when the guest has ended or left. On a shared file
-//! system that it does not know as one it would take the disk from the host that the guest has moved to.
+//! libvirt changes a disk's owner to QEMU when a guest starts, and restores it when the guest ends or migrates away. On
+//! a shared file system that libvirt does not recognise as shared, the target host of a migration would lose access to
+//! the disk.
 
 use std::{
     os::unix::fs::{MetadataExt, chown},
@@ -20,7 +21,7 @@ pub(crate) struct User {
     group: u32,
 }
 
-/// Of libvirt's capabilities, how it separates guests.
+/// The security models in libvirt's capabilities.
 #[derive(Deserialize)]
 struct Capabilities {
     host: Security,
@@ -46,7 +47,7 @@ struct Label {
 }
 
 impl User {
-    /// From `+64055:+64055`, as libvirt writes numbers that are no names.
+    /// Parses the DAC base label, such as `+64055:+64055`. The `+` marks a numeric id.
     fn read(capabilities: &str) -> Option<User> {
         let told: Capabilities = quick_xml::de::from_str(capabilities).ok()?;
         let dac = told.host.secmodel.into_iter().find(|model| model.model == "dac")?;
@@ -55,7 +56,7 @@ impl User {
         Some(User { id: number(id)?, group: number(group)? })
     }
 
-    /// Gives it files that are not its own yet.
+    /// Makes this user the owner of the files.
     pub(crate) fn take(self, files: &[PathBuf]) -> Result<(), DriverError> {
         for file in files {
             let about = file.metadata().map_err(io("the VM's files"))?;
@@ -68,14 +69,14 @@ impl User {
 }
 
 impl Inner {
-    /// Makes the directory in which QEMU itself makes files.
+    /// Creates the directory in which QEMU creates its own files.
     pub(crate) fn make_qemus_own(&self, directory: &Path) -> Result<(), DriverError> {
         let own = xml::qemus_own(directory);
         std::fs::create_dir_all(&own).map_err(io("the VM's directory"))?;
         self.qemu_user()?.map_or(Ok(()), |user| user.take(&[own]))
     }
 
-    /// None where libvirt changes no owners.
+    /// `None` if libvirt does not change the owners of files.
     pub(crate) fn qemu_user(&self) -> Result<Option<User>, DriverError> {
         if let Some(user) = self.user.get() {
             return Ok(*user);
@@ -90,7 +91,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_user_is_what_libvirt_says() {
+    fn user_is_read_from_the_capabilities() {
         let dac = "<secmodel><model>dac</model><doi>0</doi><baselabel type='kvm'>+64055:+107</baselabel>\
                    <baselabel type='qemu'>+64055:+107</baselabel></secmodel>";
         let other = "<secmodel><model>apparmor</model><doi>0</doi></secmodel>";

@@ -1,5 +1,5 @@
-//! Volumes: disks that live on by themselves. A guest knows each by its serial number, and so do we: the names that it has
-//! for them are its own.
+//! Volumes: disks that exist independently of VMs. The guest and the driver identify a volume by its serial number,
+//! because the guest chooses its own device names.
 
 use std::path::{Path, PathBuf};
 
@@ -25,10 +25,10 @@ use crate::{
     libvirt::error::io,
 };
 
-/// The file that a volume is made with.
+/// File name of a volume's first layer.
 pub(crate) const FIRST: &str = "disk.qcow2";
 
-/// A volume as libvirt wants it, beside or in a definition.
+/// A volume's `<disk>` element, for a definition or for hotplug.
 #[derive(Clone, Debug, Serialize)]
 #[serde(rename = "disk")]
 pub(crate) struct Device {
@@ -54,7 +54,7 @@ struct Driver {
     discard: &'static str,
 }
 
-/// The file of a disk, and whether its owner is for good.
+/// A disk's file, and whether libvirt must leave its owner unchanged.
 #[derive(Clone, Debug, Serialize)]
 pub(crate) struct Source {
     #[serde(rename = "@file")]
@@ -86,26 +86,26 @@ impl Source {
     }
 }
 
-/// The serial number that a guest sees: virtio has room for 20 bytes.
+/// The serial number that the guest sees. virtio allows 20 bytes.
 pub(crate) fn serial(volume: VolumeId) -> String {
     let mut id = volume.into_untyped_uuid().simple().to_string();
     id.truncate(20);
     id
 }
 
-/// Whether a file is a volume's. Disks that somebody else has attached are none of ours.
+/// Whether a file belongs to a volume, and not to a disk that was attached outside NovaCron.
 pub(crate) fn is_one(file: &Path) -> bool {
     let above = file.parent().and_then(Path::parent).and_then(Path::file_name);
     above.is_some_and(|name| name == "volumes")
 }
 
-/// Names for volumes. They come after those of all other disks, of which there are fewer than 26.
+/// Target names for volumes. They sort after those of the other disks, of which there are fewer than 26.
 pub(crate) fn targets() -> impl Iterator<Item = String> {
     ('a'..='z').map(|letter| format!("vda{letter}"))
 }
 
 impl Device {
-    /// `is_pooled` is whether several hosts see the file: then none keeps a copy of what it holds.
+    /// `is_pooled` turns off the host's page cache, because several hosts access the file.
     pub(crate) fn new(serial: String, target: String, source: Source, is_pooled: bool) -> Device {
         Device {
             kind: "file",
@@ -122,12 +122,12 @@ impl Device {
         }
     }
 
-    /// The layer that is written.
+    /// The top layer.
     pub(crate) fn file(&self) -> &PathBuf {
         &self.source.file
     }
 
-    /// As libvirt reads it.
+    /// Serialises the element to XML.
     pub(crate) fn text(&self) -> Result<String, DriverError> {
         quick_xml::se::to_string(self)
             .map_err(|error| DriverError::new(ErrorKind::Permanent, error.to_string()))
@@ -135,7 +135,7 @@ impl Device {
 }
 
 impl Inner {
-    /// Where a copy of files lies.
+    /// The directory of one copy of a volume or of a VM's disks.
     pub(crate) fn files_directory(&self, files: &Files) -> Result<PathBuf, DriverError> {
         let pool = files.pool.as_ref().map(|(name, id)| self.pools.mounted(name, *id));
         Ok(match (files.of, pool.transpose()?) {
@@ -147,7 +147,7 @@ impl Inner {
         })
     }
 
-    /// Where a copy of the disks lies on this host that a VM was made with.
+    /// The directory on this host of one copy of a VM's own disks.
     pub(crate) fn own_directory(&self, vm: VmId, copy: u64) -> PathBuf {
         match copy {
             0 => self.directory(vm),
@@ -162,7 +162,7 @@ impl Inner {
         self.that_counts(order, disk, plugged.may_count.as_ref())
     }
 
-    /// Makes a volume that was never made. One that was may hold data, and is never made anew.
+    /// Creates a volume on first use. A volume that was created before may hold data, and is never recreated.
     pub(crate) fn ensure_volume(
         &self,
         order: &Order,
@@ -182,7 +182,7 @@ impl Inner {
         Ok(disk)
     }
 
-    /// Removes a copy of files for good.
+    /// Deletes one copy of a volume or of a VM's disks.
     pub(crate) fn remove_copy(&self, files: &Files) -> Result<(), DriverError> {
         self.call_off_copy((files.of, files.copy))?;
         let directory = self.files_directory(files)?;
@@ -193,17 +193,17 @@ impl Inner {
         remove_directory(&directory)
     }
 
-    /// Whether a file lies where other hosts see it.
+    /// Whether a file is in a pool, where other hosts can access it.
     pub(crate) fn is_pooled(&self, file: &Path) -> bool {
         !file.starts_with(self.state())
     }
 
-    /// Files in pools are QEMU's for good.
+    /// Makes QEMU's user the permanent owner of a file if it is in a pool.
     pub(crate) fn own_if_pooled(&self, file: &Path) -> Result<(), DriverError> {
         if self.is_pooled(file) { self.give_to_qemu(file) } else { Ok(()) }
     }
 
-    /// Has a file belong to the user that QEMU runs as.
+    /// Makes QEMU's user the owner of a file.
     pub(crate) fn give_to_qemu(&self, file: &Path) -> Result<(), DriverError> {
         match self.qemu_user()? {
             Some(user) => user.take(&[file.to_owned()]),
@@ -211,14 +211,14 @@ impl Inner {
         }
     }
 
-    /// A file as libvirt is to use it.
+    /// Builds the `<source>` element for a file.
     pub(crate) fn source(&self, file: PathBuf) -> Result<Source, DriverError> {
         let keeps_owner = self.is_pooled(&file) && self.qemu_user()?.is_some();
         Ok(Source::new(file, keeps_owner))
     }
 }
 
-/// Removes a directory of disks, unless a guest has one of them: a cluster that was restored may not know that.
+/// Removes a directory of disks. Fails if a guest has one open, which a restored cluster may not know.
 fn remove_directory(directory: &Path) -> Result<(), DriverError> {
     let files = match std::fs::read_dir(directory) {
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(()),
@@ -235,12 +235,12 @@ fn remove_directory(directory: &Path) -> Result<(), DriverError> {
     for (_, file) in &locked {
         remove(file)?;
     }
-    // An NFS client keeps a removed file in its directory for as long as somebody has it open.
+    // An NFS client keeps a removed file in its directory until it is closed.
     drop(locked);
     std::fs::remove_dir_all(directory).map_err(io("the disk's files"))
 }
 
-/// Removes the disks that a VM was made with from a directory in which there is more.
+/// Removes the VM's own disks from a directory, and leaves the other files.
 fn remove_own(directory: &Path) -> Result<(), DriverError> {
     let files = match std::fs::read_dir(directory) {
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(()),
@@ -255,7 +255,7 @@ fn remove_own(directory: &Path) -> Result<(), DriverError> {
     Ok(())
 }
 
-/// The failure of a guest that does not give a device back.
+/// The error for a guest that does not release a device.
 pub(crate) fn not_released(what: &str) -> DriverError {
     let message = format!(
         "the guest has not released {what}; stop using it in the guest (unmount a disk), or stop the VM"

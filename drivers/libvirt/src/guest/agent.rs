@@ -1,4 +1,4 @@
-//! The agent in a guest, if it has one: QEMU's own, which distributions bring as `qemu-guest-agent`.
+//! The QEMU guest agent, which distributions package as `qemu-guest-agent`.
 
 use domain::id::VmId;
 use drivers::{DriverError, ErrorKind};
@@ -9,11 +9,11 @@ use crate::host::Inner;
 
 /// The name of the port on which a guest's agent listens.
 pub(crate) const PORT: &str = "org.qemu.guest_agent.0";
-/// How long an agent is given to answer, seconds.
+/// Timeout of agent commands, seconds.
 const PATIENCE_S: i32 = 5;
 const PING: &str = r#"{"execute":"guest-ping"}"#;
 
-/// Of a running domain's definition, which of its ports the guest has opened.
+/// The part of a live definition that shows which channels the guest has opened.
 #[derive(Deserialize)]
 struct Live {
     devices: Devices,
@@ -39,7 +39,7 @@ struct Target {
 }
 
 impl Inner {
-    /// Whether the guest's agent answers; none when nothing in the guest listens for it.
+    /// Whether the guest's agent responds to a ping. `None` if no agent is connected.
     pub(crate) fn answers(&self, vm: VmId) -> Result<Option<bool>, DriverError> {
         let domain = self.existing(vm)?;
         if !self.listens(&domain)? {
@@ -48,7 +48,7 @@ impl Inner {
         Ok(Some(domain.qemu_agent_command(PING, PATIENCE_S, 0).is_ok()))
     }
 
-    /// Whether something in the guest listens for what an agent is asked.
+    /// Whether the guest has opened the agent's channel.
     pub(crate) fn listens(&self, domain: &Domain) -> Result<bool, DriverError> {
         let live = domain.xml_desc(0).map_err(|error| self.failed(&error))?;
         let live: Live = quick_xml::de::from_str(&live).map_err(|error| {

@@ -1,4 +1,4 @@
-//! How a guest's system starts: by its firmware from a disk, or from a kernel that its host reads.
+//! The `<os>` element: firmware boot from a disk, or direct kernel boot.
 
 use std::path::PathBuf;
 
@@ -41,7 +41,8 @@ struct OsType {
     kind: &'static str,
 }
 
-/// By what libvirt chooses among the host's UEFI firmware. Without a word about Secure Boot it would take one that has it.
+/// Features by which libvirt selects a UEFI firmware. Unless Secure Boot is disabled explicitly, it would select one
+/// with it.
 #[derive(Serialize)]
 struct Features {
     feature: [Feature; 2],
@@ -55,7 +56,7 @@ struct Feature {
     name: &'static str,
 }
 
-/// What UEFI remembers. libvirt makes the file with what the firmware brings, if there is none.
+/// The UEFI variable store. If the file is missing, libvirt creates it from the firmware's template.
 #[derive(Serialize)]
 struct Nvram {
     #[serde(rename = "@type")]

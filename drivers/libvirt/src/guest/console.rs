@@ -1,7 +1,7 @@
 //! A guest's serial console.
 //!
-//! libvirt's virtlogd begins a new file after 2 MiB and keeps three old ones: `console.log.0` is the newest of
-//! them. They are read as one log. Its offsets count from what the guest wrote first, also when that is there no more.
+//! libvirt's virtlogd rotates the log after 2 MiB and keeps three old files, of which `console.log.0` is the newest.
+//! They are read as one log. Offsets count from the guest's first output, even after that has been deleted.
 
 use std::{
     fs::{File, Metadata},
@@ -21,7 +21,7 @@ use crate::{
     libvirt::error::io,
 };
 
-/// Old files that are looked for; virtlogd can be told to keep more than three.
+/// Most rotated files to read. virtlogd can be configured to keep more than three.
 const OLD_MAX: usize = 64;
 
 impl Inner {
@@ -40,7 +40,7 @@ impl Inner {
         Ok(xml::console_socket(&self.directory(id)))
     }
 
-    /// Refuses what is only there while there is a guest.
+    /// Fails unless the guest is running or paused.
     pub(crate) fn expect_guest(&self, id: VmId) -> Result<(), DriverError> {
         let record = self.records.read(id)?.unwrap_or_default();
         match self.glance(id, &record)? {
@@ -56,7 +56,7 @@ impl Inner {
     }
 }
 
-/// A file, whatever it is called by now. Its number may be another's later.
+/// Identifies a file across renames. Includes the creation time, because inode numbers are reused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 struct Identity {
     inode: u64,
@@ -77,7 +77,7 @@ struct Part {
     length: u64,
 }
 
-/// Where the newest file lay in the log when it was read last.
+/// The offsets of the newest file at the last read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 struct Place {
     newest: Identity,
@@ -85,9 +85,9 @@ struct Place {
     ends: u64,
 }
 
-/// What there is of a log from `offset` on, and the offset after it.
+/// Reads up to `bytes_max` bytes from `offset`. Returns them and the next offset.
 fn read(log: &Path, offset: u64, bytes_max: usize) -> std::io::Result<(Vec<u8>, u64)> {
-    // Whoever reads last knows best where the files lie.
+    // Serialise reads, so that older offsets never overwrite newer ones.
     static READING: Mutex<()> = Mutex::new(());
     let _reading = lock(&READING);
     let parts = parts(log)?;
@@ -95,7 +95,7 @@ fn read(log: &Path, offset: u64, bytes_max: usize) -> std::io::Result<(Vec<u8>, 
     let first = begin(log, &parts);
     let end = first + parts.iter().map(|part| part.length).sum::<u64>();
     remember(log, Place { newest: newest.identity, begins: end - newest.length, ends: end });
-    // A log that ends before that is another one: the guest has come from another host since.
+    // An offset past the end belongs to another log: the guest has migrated here since.
     let mut next = if offset > end { first } else { offset.max(first) };
     let (mut bytes, mut begins) = (Vec::new(), first);
     for part in parts {
@@ -124,11 +124,11 @@ fn parts(log: &Path) -> std::io::Result<Vec<Part>> {
         name.push(format!(".{number}"));
         PathBuf::from(name)
     });
-    // The newest first: one that is given another name meanwhile is met twice, and none is missed.
+    // Newest first, so that a file that is rotated meanwhile is seen twice and none is missed.
     for path in std::iter::once(log.to_owned()).chain(old) {
         let file = match File::open(path) {
             Ok(file) => file,
-            // Only the newest is made a moment after it was renamed.
+            // Only the newest file can be missing briefly, during a rotation.
             Err(error) if error.kind() == std::io::ErrorKind::NotFound && parts.is_empty() => {
                 continue;
             }
@@ -145,7 +145,7 @@ fn parts(log: &Path) -> std::io::Result<Vec<Part>> {
     Ok(parts)
 }
 
-/// Where the oldest file begins in the log.
+/// The offset at which the oldest file begins.
 fn begin(log: &Path, parts: &[Part]) -> u64 {
     let known = std::fs::read(memory(log)).ok();
     let Some(known) = known.and_then(|text| serde_json::from_slice::<Place>(&text).ok()) else {
@@ -155,7 +155,7 @@ fn begin(log: &Path, parts: &[Part]) -> u64 {
         Some(at) => {
             known.begins.saturating_sub(parts[..at].iter().map(|part| part.length).sum::<u64>())
         }
-        // Nothing is left of what was there.
+        // All files from the last read have been deleted.
         None => known.ends,
     }
 }
@@ -204,7 +204,7 @@ mod tests {
     }
 
     #[test]
-    fn a_log_is_one_over_its_files() {
+    fn rotated_files_are_read_as_one_log() {
         let directory = tempfile::tempdir().unwrap();
         let log = Log(directory.path().join("console.log"));
         assert_eq!(log.read(0), (String::new(), 0));
@@ -220,7 +220,7 @@ mod tests {
         assert_eq!(read(&log.0, 2, 2).unwrap(), (b"et".to_vec(), 4));
         assert_eq!(read(&log.0, 2, 0).unwrap(), (Vec::new(), 2));
 
-        // What is gone is passed over, and what is left stays where it was.
+        // Deleted output is skipped, and the rest keeps its offsets.
         log.rotate();
         log.write("four");
         log.rotate();
@@ -229,14 +229,14 @@ mod tests {
         assert_eq!(log.read(0), ("threefourfive".to_owned(), 19));
         assert_eq!(log.read(19), (String::new(), 19));
 
-        // So much was written between two looks that nothing is left of what was seen.
+        // All known files are rotated away between two reads.
         for text in ["six", "seven", "eight", "nine"] {
             log.rotate();
             log.write(text);
         }
         assert_eq!(log.read(19), ("seveneightnine".to_owned(), 33));
 
-        // The guest was here and has come back from elsewhere.
+        // The guest has migrated away and back.
         assert_eq!(log.read(1_000), ("seveneightnine".to_owned(), 33));
     }
 }

@@ -1,12 +1,12 @@
-//! Where devices are plugged in.
+//! PCI and USB controllers.
 //!
-//! A device keeps its address from start to start, and so does the port that it is in: Linux names network cards by their
-//! addresses, and Windows takes a card in another place for a new one. libvirt gives each device the first free port, network
-//! cards first. So ports come first, and what needs none has an address of its own behind them.
+//! A device and its port must keep their addresses across starts: Linux names NICs by address, and Windows treats a NIC
+//! at another address as a new one. libvirt gives each device the first free port, NICs first. So ports get the lowest
+//! addresses, and devices that need no port have fixed addresses after them.
 
 use serde::Serialize;
 
-/// Ports that are free for what is plugged in while a guest runs.
+/// Spare ports for hotplug.
 const FREE: usize = 12;
 
 #[derive(Serialize)]
@@ -21,7 +21,7 @@ pub(crate) struct Controller {
     address: Option<Address>,
 }
 
-/// A place on the first bus. Ports take the lowest ones, eight in each.
+/// A slot on the root bus. Ports take the lowest slots, eight in each.
 #[derive(Serialize)]
 pub(crate) struct Address {
     #[serde(rename = "@type")]
@@ -39,7 +39,7 @@ impl Address {
 }
 
 impl Controller {
-    /// Those of a machine with so many virtio disks and network cards.
+    /// The controllers of a machine with `devices` virtio disks and NICs.
     pub(crate) fn all(devices: usize) -> Vec<Controller> {
         // The agent's channel and the balloon.
         let others = 2;

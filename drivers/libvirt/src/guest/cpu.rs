@@ -1,8 +1,8 @@
-//! CPUs: which this host can give its guests, and how libvirt is asked for one.
+//! CPU models: which ones the host supports, and their libvirt XML.
 //!
-//! A level is a model of QEMU's own and the instructions that the level adds. It has no maker, family or age that a guest
-//! could go by, so guests move between Intel's and AMD's processors. `svm` is in libvirt's idea of that model and not in
-//! what KVM makes of it.
+//! An x86-64 level is QEMU's generic model plus the level's instructions. It is not tied to a vendor, family or
+//! generation, so guests can migrate between Intel and AMD. `svm` is disabled, because libvirt's definition of that
+//! model has it and KVM's does not.
 
 use std::ffi::CString;
 
@@ -18,8 +18,7 @@ use crate::{guest::xml::MACHINE, host::Inner, libvirt::error::libvirt};
 
 static LEVELS: [(&str, &[&str]); 2] = [(CPU_DEFAULT, V2), ("x86-64-v3", V3)];
 const V2: &[&str] = &["cx16", "lahf_lm", "pni", "popcnt", "sse4.1", "sse4.2", "ssse3"];
-/// What it has besides. Each of these processors has `xsaveopt`, and without KVM Linux hangs when it finds `xsave`
-/// alone.
+/// Features added to v2. Every v3 processor has `xsaveopt`, and without KVM, Linux hangs if it finds `xsave` alone.
 const V3: &[&str] =
     &["abm", "avx", "avx2", "bmi1", "bmi2", "f16c", "fma", "movbe", "xsave", "xsaveopt"];
 
@@ -30,7 +29,7 @@ pub(crate) struct Cpu {
     mode: &'static str,
     #[serde(rename = "@match", skip_serializing_if = "Option::is_none")]
     matches: Option<&'static str>,
-    /// Before its start a guest is refused what the host does not have: QEMU would leave it out.
+    /// Makes libvirt refuse to start a guest if the host lacks a feature. QEMU would silently drop the feature.
     #[serde(rename = "@check")]
     check: &'static str,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -55,7 +54,7 @@ struct Feature {
 }
 
 impl Cpu {
-    /// The CPU of a spec.
+    /// The CPU for a model name in a spec. Empty: the default.
     pub(crate) fn named(name: &str) -> Cpu {
         let name = if name.is_empty() { CPU_DEFAULT } else { name };
         if name == CPU_HOST {
@@ -84,7 +83,7 @@ impl Cpu {
     }
 }
 
-/// Of libvirt's capabilities, the CPUs.
+/// The CPU part of libvirt's domain capabilities.
 #[derive(Deserialize)]
 struct Capabilities {
     cpu: Modes,
@@ -123,7 +122,7 @@ struct Had {
 }
 
 impl Inner {
-    /// What the host can give its guests.
+    /// The CPU models that the host can offer to guests.
     pub(crate) fn cpus(&self) -> Result<Cpus, DriverError> {
         let connect = self.connect()?;
         let (arch, machine) = (Some("x86_64"), Some(MACHINE));
@@ -144,7 +143,7 @@ impl Inner {
         let (arch, machine, kind) = (text("x86_64")?, text(MACHINE)?, text(&self.virt_type)?);
         let cpu = quick_xml::se::to_string(cpu).map_err(|error| unread(&error))?;
         let cpu = text(&cpu)?;
-        // SAFETY: the connection and all texts outlive the call, which keeps none of them.
+        // SAFETY: the connection and all strings outlive the call, which keeps none of them.
         let compared = unsafe {
             sys::virConnectCompareHypervisorCPU(
                 connect.as_ptr(),
@@ -198,7 +197,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_name_is_asked_for_as_libvirt_knows_it() {
+    fn model_names_become_libvirt_xml() {
         let v2 = "<cpu mode=\"custom\" match=\"exact\" check=\"partial\">\
             <model fallback=\"forbid\">qemu64</model><feature policy=\"require\" name=\"cx16\"/>\
             <feature policy=\"require\" name=\"lahf_lm\"/><feature policy=\"require\" name=\"pni\"/>\
@@ -221,7 +220,7 @@ mod tests {
     }
 
     #[test]
-    fn what_the_host_has_is_read() {
+    fn host_models_are_read_from_the_capabilities() {
         let text = |feature: &str| {
             format!(
                 "<domainCapabilities><path>/usr/bin/qemu</path><cpu>\

@@ -1,7 +1,7 @@
-//! What a person finds at a guest: a screen and a mouse. The keyboard is libvirt's, which gives one to each guest with a screen.
+//! A guest's screen and pointer. libvirt adds a keyboard to every guest with a screen.
 //!
-//! Installers know these devices without drivers. virtio's own would cost an idle guest as little, but Windows starts without
-//! drivers for them.
+//! OS installers support these devices without extra drivers. The virtio devices would be just as cheap for an idle
+//! guest, but Windows ships without drivers for them.
 
 use std::path::PathBuf;
 
@@ -29,7 +29,7 @@ struct Listen {
 }
 
 impl Graphics {
-    /// One that is shown at this socket, or where libvirt finds a place.
+    /// A VNC display on this socket. `None`: libvirt chooses the path.
     pub(crate) fn at(socket: Option<PathBuf>) -> Graphics {
         Graphics { kind: "vnc", share: "ignore", listen: Listen { kind: "socket", socket } }
     }
@@ -62,7 +62,7 @@ pub(crate) struct Input {
 }
 
 impl Input {
-    /// It says where it points to. A mouse says how far it went, and would be elsewhere than the person's own.
+    /// An absolute pointer. A mouse reports relative motion, and would drift away from the user's own pointer.
     pub(crate) const fn tablet() -> Input {
         Input { kind: "tablet", bus: "usb" }
     }

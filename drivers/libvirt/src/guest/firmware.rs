@@ -1,7 +1,7 @@
-//! What UEFI and a TPM need of a host, and where they keep what they are told.
+//! UEFI and TPM: what the host must have installed, and where their state is stored.
 //!
-//! What UEFI remembers lies with the VM's disks. libvirt has the TPM's state with its own files until the domain is undefined,
-//! and takes it along when the guest moves.
+//! UEFI variables are stored with the VM's disks. libvirt keeps the TPM's state in its own directory until the domain
+//! is undefined, and migrates it with the guest.
 
 use std::{
     collections::BTreeSet,
@@ -17,7 +17,7 @@ use serde::Serialize;
 
 use crate::host::Inner;
 
-/// Where packages describe the firmware that they bring, and administrators their own.
+/// Directories of firmware descriptors, from packages and from admins.
 const DESCRIPTIONS: [&str; 2] = ["/usr/share/qemu/firmware", "/etc/qemu/firmware"];
 /// The programs that libvirt starts for a TPM.
 const EMULATOR: [&str; 2] = ["swtpm", "swtpm_setup"];
@@ -43,7 +43,7 @@ impl Tpm {
     }
 }
 
-/// What this host has not got. It is looked for and not asked of libvirt, which would notice a new package only after its own
+/// Capabilities that this host lacks. Checks the file system, because libvirt notices a new package only after a
 /// restart.
 pub(crate) fn missing() -> BTreeSet<Capability> {
     let path = std::env::var_os("PATH").unwrap_or_default();
@@ -53,7 +53,7 @@ pub(crate) fn missing() -> BTreeSet<Capability> {
 
 fn missing_in(descriptions: &[PathBuf], programs: &[PathBuf]) -> BTreeSet<Capability> {
     let files = descriptions.iter().filter_map(|directory| directory.read_dir().ok()).flatten();
-    // Those for other processors lie there too.
+    // The directories also hold descriptors for other architectures.
     let mut texts = files.flatten().filter_map(|file| std::fs::read_to_string(file.path()).ok());
     let has_uefi = texts.any(|text| text.contains("\"x86_64\""));
     let is_there = |name: &&str| programs.iter().any(|directory| directory.join(name).exists());
@@ -62,7 +62,7 @@ fn missing_in(descriptions: &[PathBuf], programs: &[PathBuf]) -> BTreeSet<Capabi
     had.into_iter().filter(|(_, has)| !has).map(|(capability, _)| capability).collect()
 }
 
-/// Refuses a machine that this host cannot make.
+/// Fails if the spec needs UEFI or a TPM that this host lacks.
 pub(crate) fn expect(spec: &VmSpec) -> Result<(), DriverError> {
     let needs = [
         (spec.firmware != Firmware::Bios, Capability::Uefi, "UEFI firmware", "ovmf"),
@@ -84,7 +84,7 @@ pub(crate) fn expect(spec: &VmSpec) -> Result<(), DriverError> {
 }
 
 impl Inner {
-    /// Where a guest's UEFI remembers what it is told. Each kind has a file of its own: the keys of Secure Boot are in it.
+    /// Path of the guest's UEFI variable store. UEFI with Secure Boot has a separate file, because that holds the keys.
     pub(crate) fn nvram(
         &self,
         order: &Order,
@@ -113,7 +113,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_host_says_what_it_has_not_got() {
+    fn missing_firmware_and_tpm_emulator_are_detected() {
         let directory = tempfile::tempdir().unwrap();
         let (described, programs) =
             (directory.path().join("firmware"), directory.path().join("bin"));

@@ -1,4 +1,4 @@
-//! The process of a guest: that it is gone is seen here and not believed.
+//! A guest's QEMU process. The driver checks `/proc` for its end instead of trusting libvirt.
 
 use std::{
     fs::DirEntry,
@@ -11,18 +11,18 @@ use domain::id::VmId;
 use rustix::process::{Pid, PidfdFlags, Signal, pidfd_open, pidfd_send_signal};
 use serde::{Deserialize, Serialize};
 
-/// A process of this boot, told from a later one of the same number by when it began.
+/// A process of the current boot. Its start time distinguishes it from a later process with the same pid.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Process {
     pid: i32,
-    /// Clock ticks from the boot to its beginning.
+    /// Start time, clock ticks since boot.
     began: u64,
 }
 
 impl Process {
-    /// The process that executes a VM's guest, if there is one: libvirt starts each with the VM's id
-    /// among its arguments. One in another network is another host's: a guest that moves has two.
+    /// Finds a VM's QEMU by the `-uuid` argument that libvirt passes. Ignores other network namespaces, which are other
+    /// hosts: a migrating guest has two processes.
     pub(crate) fn of(vm: VmId) -> Option<Process> {
         let (wanted, processes) = (vm.to_string(), std::fs::read_dir("/proc").ok()?);
         let pids = processes.flatten().filter_map(|entry| entry.file_name().to_str()?.parse().ok());
@@ -38,12 +38,12 @@ impl Process {
         Some(Process { pid, began: began(pid)? })
     }
 
-    /// Whether any of it is there. One that has ended and was not buried yet is not.
+    /// Whether any thread of the process is alive. A zombie is not.
     pub(crate) fn is_alive(self) -> bool {
         began(self.pid) == Some(self.began)
     }
 
-    /// Whether it has a file open, or nobody may know.
+    /// Whether the process has a file open. Also true if it is alive and its open files cannot be read.
     pub(crate) fn has_open(self, file: &Path) -> bool {
         let Ok(wanted) = file.metadata() else { return false };
         let files = std::fs::read_dir(format!("/proc/{}/fd", self.pid));
@@ -57,8 +57,8 @@ impl Process {
         }
     }
 
-    /// Ends it: first as it is asked to, which closes its disks in order, then by force. The answer is
-    /// whether it has ended; one that waits for a disk may not.
+    /// Sends SIGTERM, on which QEMU closes its disks cleanly, then SIGKILL. Returns whether the process has ended: one
+    /// that is blocked on disk I/O may not.
     pub(crate) fn end(self) -> bool {
         const STEPS: [(Signal, Duration); 2] =
             [(Signal::TERM, Duration::from_secs(10)), (Signal::KILL, Duration::from_secs(5))];
@@ -68,12 +68,12 @@ impl Process {
         })
     }
 
-    /// Ends it by force, and does not wait for that.
+    /// Sends SIGKILL without waiting.
     pub(crate) fn kill(self) {
         self.send(Signal::KILL);
     }
 
-    /// Waits until it has ended, but not for longer than that; whether it has.
+    /// Waits for the process to end. Returns false on timeout.
     pub(crate) fn ends_within(self, patience: Duration) -> bool {
         const LOOK: Duration = Duration::from_millis(5);
         let begun = Instant::now();
@@ -88,7 +88,7 @@ impl Process {
 
     fn send(self, signal: Signal) {
         let process = Pid::from_raw(self.pid).map(|pid| pidfd_open(pid, PidfdFlags::empty()));
-        // It is pinned before it is looked at, so that no other takes its number in between.
+        // Open the pidfd before checking the start time, so that the signal cannot reach a process that reuses the pid.
         if let Some(Ok(process)) = process
             && self.is_alive()
             && let Err(error) = pidfd_send_signal(&process, signal)
@@ -98,14 +98,14 @@ impl Process {
     }
 }
 
-/// When a process began; none for one that has ended.
+/// The start time of a process; `None` if it has ended.
 fn began(pid: i32) -> Option<u64> {
     const STATE: usize = 0;
     const BEGAN: usize = 19;
     let text = std::fs::read_to_string(format!("/proc/{pid}/stat")).ok()?;
     // The name is in parentheses and may contain anything.
     let fields: Vec<&str> = text.rsplit_once(')')?.1.split_whitespace().collect();
-    // The state is that of its first thread. Others may still wait for a disk, and write to it.
+    // The state is that of the main thread. Other threads may still be blocked on a disk, and write to it.
     let others = || std::fs::read_dir(format!("/proc/{pid}/task")).is_ok_and(|all| all.count() > 1);
     let ended = matches!(*fields.get(STATE)?, "Z" | "X") && !others();
     fields.get(BEGAN)?.parse().ok().filter(|_| !ended)
@@ -122,13 +122,13 @@ mod tests {
     }
 
     #[test]
-    fn a_process_is_itself_until_it_ends() {
+    fn process_is_identified_by_pid_and_start_time() {
         let (mut child, process) = child("exec sleep 60");
         assert!(process.is_alive());
         assert!(!Process { began: process.began + 1, ..process }.is_alive());
         assert!(!process.ends_within(Duration::from_millis(20)));
         child.kill().unwrap();
-        // It is not buried before `wait`.
+        // Until `wait`, the child is a zombie.
         assert!(process.ends_within(Duration::from_secs(60)));
         child.wait().unwrap();
         assert!(!process.is_alive());
@@ -154,7 +154,7 @@ mod tests {
     #[test]
     fn a_process_is_ended() {
         let (mut child, process) = child("exec sleep 60");
-        // Another process of this number is not touched.
+        // Another process with the same pid is not signalled.
         Process { began: process.began + 1, ..process }.kill();
         assert!(!process.ends_within(Duration::from_millis(20)));
         assert!(process.end());

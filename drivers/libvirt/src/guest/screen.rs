@@ -1,4 +1,4 @@
-//! A guest's screen: where it is shown as VNC, and pictures of it.
+//! A guest's screen: the VNC socket and screenshots.
 
 use std::path::PathBuf;
 
@@ -8,7 +8,7 @@ use virt::{connect::Connect, domain::Domain, stream::Stream};
 
 use crate::{guest::xml, host::Inner};
 
-/// What QEMU 7.1 and newer make pictures as.
+/// The screenshot format of QEMU 7.1 and later.
 const PNG: &str = "image/png";
 /// The first screen of a guest.
 const FIRST: u32 = 0;
@@ -34,7 +34,7 @@ impl Inner {
     }
 }
 
-/// Why there is no picture.
+/// Why a screenshot failed.
 #[derive(Debug)]
 enum Untaken {
     Libvirt(virt::error::Error),
@@ -47,7 +47,7 @@ impl From<virt::error::Error> for Untaken {
     }
 }
 
-/// Takes a picture of a screen, over the connection that the domain was found through.
+/// Takes a screenshot. `connect` must be the connection of `domain`.
 fn take(connect: &Connect, domain: &Domain) -> Result<Vec<u8>, Untaken> {
     let stream = Stream::new(connect, 0)?;
     let kind = domain.screenshot(&stream, FIRST, 0)?;
@@ -58,7 +58,7 @@ fn take(connect: &Connect, domain: &Domain) -> Result<Vec<u8>, Untaken> {
     };
     match received {
         Ok(picture) => stream.finish().map(|()| picture).map_err(Untaken::Libvirt),
-        // What is left of the picture must not be sent on the connection of later calls.
+        // Abort, or the rest of the screenshot would be sent on a connection that later calls reuse.
         Err(error) => {
             let _ = stream.abort();
             Err(error)
@@ -85,12 +85,12 @@ fn receive(stream: &Stream) -> Result<Vec<u8>, Untaken> {
 mod tests {
     use super::*;
 
-    /// libvirt brings a host without a hypervisor, whose one guest has a screen.
+    /// Uses libvirt's test driver, whose only guest has a screen.
     #[test]
-    fn a_picture_comes_whole() {
+    fn screenshot_is_a_complete_png() {
         let connect = Connect::open(Some("test:///default")).unwrap();
         let domain = connect.lookup_domain_by_name("test").unwrap();
-        // The connection serves one picture after the other.
+        // The connection can be reused.
         for _ in 0..2 {
             let picture = take(&connect, &domain).unwrap();
             assert!(picture.starts_with(b"\x89PNG\r\n"), "{:?}", picture.get(..8));

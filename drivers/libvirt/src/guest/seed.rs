@@ -1,4 +1,4 @@
-//! What cloud-init finds in a guest: a NoCloud seed, which is a small CD with three files.
+//! The cloud-init NoCloud seed: a small ISO image with up to three files.
 
 use std::{
     fmt::Write as _,
@@ -9,8 +9,8 @@ use drivers::{DriverError, Order};
 
 use crate::{disk, libvirt::error::io};
 
-/// Makes the seed, once in the instance's life. Whoever got none at first gets none later: cloud-init would take the
-/// guest for a new one.
+/// Creates the seed, once in the instance's life. A VM that began without a seed never gets one, because cloud-init
+/// would treat the guest as new.
 pub(crate) fn ensure(
     order: &Order,
     directory: &Path,
@@ -30,9 +30,9 @@ pub(crate) fn ensure(
     Ok(Some(path))
 }
 
-/// The files by the names that cloud-init looks for, in their order.
+/// The seed's files, under the names that cloud-init expects, sorted by name.
 fn files(order: &Order) -> Vec<(&'static str, Vec<u8>)> {
-    // Quoted: a machine may be called `no` or `007`, which YAML takes for something else.
+    // Quoted, because YAML does not read a name such as `no` or `007` as a string.
     let meta = format!("instance-id: {}\nlocal-hostname: \"{}\"\n", order.vm, order.name);
     let network = match order.spec.network_config.as_str() {
         "" if order.seeded => network(order),
@@ -46,7 +46,7 @@ fn files(order: &Order) -> Vec<(&'static str, Vec<u8>)> {
     files
 }
 
-/// Addresses by DHCP on all cards: without it cloud-init asks on one. Nobody waits for the others when the guest boots.
+/// Enables DHCP on all NICs; by default cloud-init configures only one. The boot waits only for the first.
 fn network(order: &Order) -> String {
     let mut text = "version: 2\nethernets:".to_owned();
     for (card, _) in (0..).zip(&order.spec.nics) {
@@ -65,13 +65,13 @@ fn network(order: &Order) -> String {
     text
 }
 
-/// Bytes of a sector of a CD.
+/// ISO 9660 sector size, bytes.
 const SECTOR: usize = 2_048;
-/// Where what is found lies, in sectors: after sixteen that are nobody's, the descriptor and its end.
+/// Sectors of the path tables. They follow 16 reserved sectors, the volume descriptor and its terminator.
 const PATHS: [usize; 2] = [18, 19];
 const ROOT: usize = 20;
 
-/// A CD with some files in its one directory, as ISO 9660 has it.
+/// Builds an ISO 9660 image with the files in its root directory.
 fn cd(label: &str, files: &[(&str, Vec<u8>)]) -> Vec<u8> {
     let mut root = entry(&[0], ROOT, SECTOR, true);
     root.extend(entry(&[1], ROOT, SECTOR, true));
@@ -90,7 +90,7 @@ fn cd(label: &str, files: &[(&str, Vec<u8>)]) -> Vec<u8> {
         cd[at..at + bytes.len()].copy_from_slice(bytes);
     };
     put(16, 0, b"\x01CD001\x01");
-    // Texts are filled with blanks; of the dates none is known.
+    // Text fields are padded with spaces. Dates are left unspecified.
     put(16, 8, &[b' '; 64]);
     put(16, 40, label.as_bytes());
     put(16, 80, &both(size));
@@ -107,7 +107,7 @@ fn cd(label: &str, files: &[(&str, Vec<u8>)]) -> Vec<u8> {
     }
     put(16, 881, &[1]);
     put(17, 0, b"\xffCD001\x01");
-    // The one directory, whose parent it is itself.
+    // The path tables list only the root, which is its own parent.
     put(PATHS[0], 0, &[&[1, 0][..], &little(ROOT), &[1, 0, 0, 0]].concat());
     put(PATHS[1], 0, &[&[1, 0][..], &big(ROOT), &[0, 1, 0, 0]].concat());
     put(ROOT, 0, &root);
@@ -115,9 +115,9 @@ fn cd(label: &str, files: &[(&str, Vec<u8>)]) -> Vec<u8> {
     cd
 }
 
-/// An entry of the directory.
+/// A directory record.
 fn entry(name: &[u8], at: usize, bytes: usize, is_directory: bool) -> Vec<u8> {
-    // As long as its name, and even.
+    // 33 bytes plus the name, padded to an even length.
     let length = (33 + name.len()).next_multiple_of(2);
     let mut entry = vec![byte(length), 0];
     entry.extend(both(at));
@@ -143,7 +143,7 @@ fn big(number: usize) -> [u8; 4] {
     u32::try_from(number).unwrap_or(u32::MAX).to_be_bytes()
 }
 
-/// Numbers are there twice, for machines of both kinds.
+/// ISO 9660 stores numbers in both byte orders.
 fn both(number: usize) -> Vec<u8> {
     [little(number), big(number)].concat()
 }
@@ -201,7 +201,7 @@ mod tests {
         }
     }
 
-    /// The files of a seed, read as a guest reads them: by the entries of the root directory.
+    /// Reads a seed's files through its root directory, as a guest would.
     fn made(order: &Order, boots_disk: bool) -> Vec<(String, Vec<u8>)> {
         let directory = tempfile::tempdir().unwrap();
         let Some(path) = ensure(order, directory.path(), boots_disk).unwrap() else {
@@ -227,7 +227,7 @@ mod tests {
     }
 
     #[test]
-    fn a_seed_says_who_the_guest_is_and_how_it_gets_its_addresses() {
+    fn seed_has_identity_and_network_config() {
         let mut order = order("007", true);
         let spec = Arc::make_mut(&mut order.spec);
         spec.nics = vec![Nic { network: Network::Nat }, Nic { network: Network::Nat }];
@@ -253,9 +253,9 @@ mod tests {
         assert_eq!(made(&order, true)[1].1, b"version: 1\n");
     }
 
-    /// cloud-init sets a guest up anew that finds a seed for the first time.
+    /// cloud-init would reinitialise a guest that finds a seed for the first time.
     #[test]
-    fn who_began_without_a_seed_gets_none() {
+    fn vm_created_without_a_seed_gets_none() {
         assert!(made(&order("old", false), true).is_empty());
         assert!(made(&order("kernel", true), false).is_empty());
         let mut old = order("old", false);

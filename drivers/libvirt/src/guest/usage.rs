@@ -1,4 +1,4 @@
-//! What guests use, as libvirt counts it.
+//! Guests' resource usage, from libvirt's counters.
 
 use domain::id::VmId;
 use drivers::{DriverError, ErrorKind, Usage};
@@ -7,7 +7,7 @@ use virt::{domain::Domain, sys};
 
 use crate::host::Inner;
 
-/// Of a running domain's definition, how its devices are called on the host.
+/// The part of a live definition with the target names of disks and NICs.
 #[derive(Deserialize)]
 struct Live {
     devices: Devices,
@@ -67,7 +67,7 @@ fn read(domain: &Domain) -> Result<Usage, Unread> {
             usage.memory_mib = stat.val / 1_024;
         }
     }
-    // A count that libvirt does not have is -1.
+    // libvirt returns -1 for an unavailable counter.
     let count = |value: i64| u64::try_from(value).unwrap_or(0);
     for disk in live.devices.disk.into_iter().filter_map(|disk| disk.target) {
         let stats = domain.block_stats(&disk.name)?;
@@ -75,7 +75,7 @@ fn read(domain: &Domain) -> Result<Usage, Unread> {
         usage.disk_written_bytes += count(stats.wr_bytes);
     }
     for interface in live.devices.interface.into_iter().filter_map(|card| card.target) {
-        // As the guest sees it: libvirt turns round what it reads at the host's end of the cable.
+        // From the guest's point of view: libvirt swaps the directions of the host's tap device.
         let stats = domain.interface_stats(&interface.name)?;
         usage.network_received_bytes += count(stats.rx_bytes);
         usage.network_sent_bytes += count(stats.tx_bytes);

@@ -1,5 +1,4 @@
-//! A domain as libvirt wants it: types, never text pasted together, so no user's text can become
-//! markup.
+//! Builds a domain's XML. It is serialised from types and never concatenated, so user input cannot inject markup.
 
 use std::path::{Path, PathBuf};
 
@@ -20,11 +19,11 @@ use crate::{
     network::nics::Interface,
 };
 
-/// The kind of machine that guests are.
+/// QEMU's machine type for all guests.
 pub(crate) const MACHINE: &str = "q35";
-/// What stands for the namespace of our own element.
+/// XML namespace prefix of the driver's metadata element.
 pub(crate) const PREFIX: &str = "novacron";
-/// The namespace itself.
+/// XML namespace of that element.
 pub(crate) const NAMESPACE: &str = "https://novacron.dev/libvirt/1";
 
 #[derive(Serialize)]
@@ -54,7 +53,7 @@ struct Metadata {
     instance: OurInstance,
 }
 
-/// A copy for people and for taking instances up again; the fence that counts is in the record.
+/// Metadata for admins and for recognising instances. The authoritative fence is in the record.
 #[derive(Serialize)]
 #[serde(rename = "body")]
 struct OurInstance {
@@ -78,8 +77,7 @@ struct Amount {
     amount: u32,
 }
 
-/// What the guest is told of its machine. Its family is the word by which the host's guard knows a guest
-/// that is to stay: it is among QEMU's arguments.
+/// SMBIOS data. The family marks a guest that the host's guard must spare; the guard finds it in QEMU's arguments.
 #[derive(Serialize)]
 struct Sysinfo {
     #[serde(rename = "@type")]
@@ -218,16 +216,16 @@ struct Port {
     port: u8,
 }
 
-/// What an instance is made of on this host.
+/// The files of an instance on this host.
 pub(crate) struct Parts {
     pub(crate) kernel: Option<PathBuf>,
     pub(crate) initrd: Option<PathBuf>,
     /// Writable qcow2 disks, in the order of their names.
     pub(crate) disks: Vec<PathBuf>,
     pub(crate) volumes: Vec<volume::Device>,
-    /// Whether they belong to QEMU's user for good.
+    /// Whether QEMU's user owns the disks permanently.
     pub(crate) disks_are_qemus: bool,
-    /// What its UEFI remembers.
+    /// The UEFI variable store.
     pub(crate) nvram: Option<PathBuf>,
     /// The NoCloud seed.
     pub(crate) seed: Option<PathBuf>,
@@ -254,12 +252,12 @@ impl OurInstance {
     }
 }
 
-/// The domain's name: unique whatever names people choose, and still to be recognised.
+/// The domain's name: the VM's name, made unique by a part of its id.
 pub(crate) fn name(order: &Order) -> String {
     format!("{}-{}", order.name, short(&order.vm.to_string()))
 }
 
-/// Our own element of a definition, alone. libvirt itself puts it into its namespace.
+/// The driver's metadata element, without the namespace, which libvirt adds.
 pub(crate) fn element(order: &Order) -> Result<String, DriverError> {
     quick_xml::se::to_string(&OurInstance::of(order, None))
         .map_err(|error| DriverError::new(ErrorKind::Permanent, error.to_string()))
@@ -300,13 +298,13 @@ fn devices(order: &Order, parts: &Parts) -> Devices {
         DiskBus::Sata => ("sd", "sata"),
     };
     let names = ('a'..='z').map(|letter| format!("{prefix}{letter}"));
-    // Of what several hosts see none keeps a copy.
+    // Disks that several hosts access must bypass the page cache.
     let cache = order.spec.pool.as_ref().map(|_| "none");
     let disks = parts.disks.iter().map(|file| (file, "qcow2", Some("unmap"), None));
     let seed = parts.seed.iter().map(|file| (file, "raw", None, Some(Empty {})));
     let disk = disks.chain(seed).zip(names).map(|((file, kind, discard, readonly), name)| Disk {
         kind: "file",
-        // A SATA disk is always written.
+        // A SATA disk cannot be read-only.
         device: if readonly.is_some() && bus == "sata" { "cdrom" } else { "disk" },
         driver: DiskDriver { name: "qemu", kind, cache, discard },
         source: Source::new(file.clone(), readonly.is_none() && parts.disks_are_qemus),
@@ -328,7 +326,7 @@ fn devices(order: &Order, parts: &Parts) -> Devices {
             log: LogFile { file: console_log(&parts.directory), append: "on" },
             target: Port { port: 0 },
         },
-        // libvirt itself finds a place for its socket, on each host.
+        // libvirt chooses the socket's path on each host.
         channel: Channel {
             kind: "unix",
             target: ChannelTarget { kind: "virtio", name: agent::PORT },
@@ -337,33 +335,33 @@ fn devices(order: &Order, parts: &Parts) -> Devices {
         graphics: Graphics::at(Some(screen_socket(&parts.directory))),
         video: Video::vga(),
         input: Input::tablet(),
-        // Without it nobody hears of a guest's panic.
+        // pvpanic, through which a guest reports a kernel panic.
         panic: Model { model: "isa" },
         memballoon: Model { model: "virtio" },
     }
 }
 
-/// Where a guest's serial console is, both ways.
+/// The socket of a guest's serial console, for input and output.
 pub(crate) fn console_socket(directory: &Path) -> PathBuf {
     directory.join("console.sock")
 }
 
-/// Where a guest's screen is, as VNC.
+/// The VNC socket of a guest's screen.
 pub(crate) fn screen_socket(directory: &Path) -> PathBuf {
     qemus_own(directory).join("screen")
 }
 
-/// Whether this is where some guest's screen is.
+/// Whether a path is the VNC socket of any guest.
 pub(crate) fn is_screen_socket(path: &Path) -> bool {
     path.ends_with(screen_socket(Path::new("")))
 }
 
-/// Where QEMU itself makes files, which it does as its own user.
+/// The directory in which QEMU creates files as its own user.
 pub(crate) fn qemus_own(directory: &Path) -> PathBuf {
     directory.join("qemu")
 }
 
-/// Where what a guest writes to its serial console is kept.
+/// The log of a guest's serial console.
 pub(crate) fn console_log(directory: &Path) -> PathBuf {
     directory.join("console.log")
 }

@@ -1,5 +1,4 @@
-//! What QEMU does with a disk in the background: merging a layer into the one below. The virt crate has no form of these
-//! calls.
+//! QEMU's block jobs: merging a layer into its backing layer, and mirroring. The virt crate lacks these calls.
 #![allow(unsafe_code, reason = "calls of libvirt that the virt crate has not")]
 
 use std::{
@@ -12,19 +11,19 @@ use virt::{domain::Domain, error::Error, sys};
 
 use crate::libvirt::{block_graph, error::libvirt, live};
 
-/// What a merge may read and write, MiB each second: guests use the same disks.
+/// Bandwidth limit of a merge, MiB/s. Guests use the same disks.
 pub(crate) const MIB_PER_S: u8 = 64;
 
-/// A job of a disk.
+/// A running merge.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Job {
-    /// Whether it merges the layer that the guest writes: then it goes on until it is told to pivot.
+    /// Whether it merges the top layer (an active commit). Such a job runs until it is pivoted.
     pub(crate) is_active: bool,
-    /// Whether all that was written is in both layers.
+    /// Whether both layers are in sync.
     pub(crate) is_in_step: bool,
 }
 
-/// What libvirt says of the job of a disk, by the name of the disk in the definition.
+/// libvirt's information about a disk's job. `disk` is the target name.
 fn info(domain: &Domain, disk: &str) -> Result<Option<sys::virDomainBlockJobInfo>, DriverError> {
     let disk = CString::new(disk).map_err(|error| unusable(&error))?;
     let mut job = sys::virDomainBlockJobInfo { type_: 0, bandwidth: 0, cur: 0, end: 0 };
@@ -37,18 +36,19 @@ fn info(domain: &Domain, disk: &str) -> Result<Option<sys::virDomainBlockJobInfo
     Ok((found > 0).then_some(job))
 }
 
-/// The merge of a disk's layers that is under way. Other jobs are somebody else's.
+/// The disk's running merge. Jobs of other kinds are ignored.
 pub(crate) fn of(domain: &Domain, disk: &str) -> Result<Option<Job>, DriverError> {
     let Some(job) = info(domain, disk)? else { return Ok(None) };
     let kind = u32::try_from(job.type_).unwrap_or(sys::VIR_DOMAIN_BLOCK_JOB_TYPE_UNKNOWN);
     let is_active = kind == sys::VIR_DOMAIN_BLOCK_JOB_TYPE_ACTIVE_COMMIT;
     let is_merge = is_active || kind == sys::VIR_DOMAIN_BLOCK_JOB_TYPE_COMMIT;
-    // libvirt makes them equal only when QEMU says that it is ready.
+    // libvirt makes them equal only when QEMU reports the job as ready.
     let is_in_step = job.cur == job.end && job.end > 0;
     Ok(is_merge.then_some(Job { is_active, is_in_step }))
 }
 
-/// Begins to merge `top` into `base`, on which it rests. Both are always named: without them libvirt merges into the image.
+/// Starts merging `top` into its backing layer `base`. Always names both, because by default libvirt merges into the
+/// image.
 pub(crate) fn merge(
     domain: &Domain,
     disk: &str,
@@ -74,8 +74,8 @@ pub(crate) fn merge(
     done(begun)
 }
 
-/// Begins to copy the layer that a guest writes to a file that is there, described as a disk. From the moment when both have
-/// the same, each write goes to both. `is_shallow` is whether the copy rests on a file, too.
+/// Starts mirroring a guest's top layer to an existing file, which `to` describes as a `<disk>` element. Once both are
+/// in sync, each write goes to both. `is_shallow`: the copy has its own backing file.
 pub(crate) fn copy(
     domain: &Domain,
     disk: &str,
@@ -88,7 +88,7 @@ pub(crate) fn copy(
         | sys::VIR_DOMAIN_BLOCK_COPY_TRANSIENT_JOB
         | sys::VIR_DOMAIN_BLOCK_COPY_SYNCHRONOUS_WRITES
         | if is_shallow { sys::VIR_DOMAIN_BLOCK_COPY_SHALLOW } else { 0 };
-    // SAFETY: the domain and the texts live as long as the call, and there are no parameters.
+    // SAFETY: the domain and the strings outlive the call, and there are no parameters.
     done(unsafe {
         sys::virDomainBlockCopy(
             domain.as_ptr(),
@@ -101,12 +101,12 @@ pub(crate) fn copy(
     })
 }
 
-/// How much of a disk's job is done, of how much, bytes.
+/// Bytes done and total bytes of a disk's job.
 pub(crate) fn progress(domain: &Domain, disk: &str) -> Result<(u64, u64), DriverError> {
     Ok(info(domain, disk)?.map_or((0, 0), |job| (job.cur, job.end)))
 }
 
-/// Ends whatever is done to a disk in the background.
+/// Cancels a disk's job of any kind.
 pub(crate) fn end_any(domain: &Domain, disk: &str) -> Result<(), DriverError> {
     match info(domain, disk)? {
         Some(_) => end(domain, disk, false),
@@ -114,7 +114,7 @@ pub(crate) fn end_any(domain: &Domain, disk: &str) -> Result<(), DriverError> {
     }
 }
 
-/// Ends a job: with the lower layer, or the copy, as the one that is written, or as if it had never begun.
+/// Ends a job. With `pivot`, the guest switches to the lower layer or the copy; otherwise the job is cancelled.
 pub(crate) fn end(domain: &Domain, disk: &str, pivot: bool) -> Result<(), DriverError> {
     let disk = CString::new(disk).map_err(|error| unusable(&error))?;
     let flags = if pivot { sys::VIR_DOMAIN_BLOCK_JOB_ABORT_PIVOT } else { 0 };
@@ -122,7 +122,7 @@ pub(crate) fn end(domain: &Domain, disk: &str, pivot: bool) -> Result<(), Driver
     done(unsafe { sys::virDomainBlockJobAbort(domain.as_ptr(), disk.as_ptr(), flags) })
 }
 
-/// Has nothing done to a disk in the background, as what changes the disk needs it. What was merged is merged again.
+/// Cancels a disk's merge, as required before the disk is changed. The merge starts over later.
 pub(crate) fn stop(domain: &Domain, disk: &str) -> Result<(), DriverError> {
     let Some(job) = of(domain, disk)? else { return Ok(()) };
     end(domain, disk, false)?;
@@ -130,7 +130,7 @@ pub(crate) fn stop(domain: &Domain, disk: &str) -> Result<(), DriverError> {
     if let Some(attached) = attached.filter(|_| job.is_active)
         && let Err(error) = block_graph::reopen_read_only(domain, &attached)
     {
-        // Whoever needs the layer elsewhere is told that it is locked.
+        // Another QEMU that needs the layer will get a lock error.
         tracing::warn!(disk, %error, "QEMU still has a layer open for writing that it only reads");
     }
     Ok(())

@@ -1,8 +1,8 @@
-//! Connections to libvirt, each of which serves one call at a time.
+//! A pool of libvirt connections. Each serves one call at a time.
 //!
-//! Threads that share one wait for each other: libvirt's client may notice an answer only with the next keepalive, and
-//! its daemon takes five requests at one time from a client. A call to a QEMU that hangs may never be answered. So it
-//! keeps its connection, and nobody else waits for it.
+//! Threads that share a connection block each other: libvirt's client may notice a response only with the next
+//! keepalive, and libvirtd accepts five concurrent requests from a client. A call to a hung QEMU may never return. With
+//! its own connection it blocks no other call.
 
 use std::{
     sync::{Mutex, mpsc},
@@ -14,10 +14,10 @@ use virt::connect::Connect;
 
 use crate::host::lock;
 
-/// Connections that are kept while nobody uses them.
+/// Most idle connections to keep.
 const IDLE_MAX: usize = 8;
 
-/// The connections of a host that no call uses.
+/// The idle connections of a host.
 pub(crate) struct Connections {
     uri: String,
     idle: Mutex<Vec<Connect>>,
@@ -28,7 +28,7 @@ impl Connections {
         Connections { uri: uri.to_owned(), idle: Mutex::default() }
     }
 
-    /// One for a call: one that is there, or a new one.
+    /// Takes an idle connection, or opens a new one.
     pub(crate) fn take(&self) -> Result<Connect, DriverError> {
         loop {
             let idle = lock(&self.idle).pop();
@@ -40,7 +40,7 @@ impl Connections {
         }
     }
 
-    /// Takes one back that the call needs no more.
+    /// Returns a connection to the pool.
     pub(crate) fn give_back(&self, connect: Connect) {
         let mut idle = lock(&self.idle);
         if idle.len() < IDLE_MAX && is_whole(&connect) {
@@ -48,22 +48,22 @@ impl Connections {
         }
     }
 
-    /// One that is never given back.
+    /// Opens a new connection, bypassing the pool.
     pub(crate) fn open(&self) -> Result<Connect, DriverError> {
-        // A daemon that takes connections and does not answer would hold whoever asks for ever.
+        // A daemon that accepts connections but does not respond would block the caller forever.
         const PATIENCE: Duration = Duration::from_secs(10);
         let (tell, opened) = mpsc::channel();
         let uri = self.uri.clone();
         std::thread::spawn(move || tell.send(Connect::open(Some(&uri))));
         let opened = opened.recv_timeout(PATIENCE).map_err(|error| unreachable(&error))?;
         let connect = opened.map_err(|error| unreachable(&error.message()))?;
-        // A daemon that hangs is noticed after some seconds.
+        // Keepalives detect a hung daemon.
         connect.set_keep_alive(5, 3).map_err(|error| unreachable(&error.message()))?;
         Ok(connect)
     }
 }
 
-/// Whether a connection has not broken.
+/// Whether a connection is alive.
 pub(crate) fn is_whole(connect: &Connect) -> bool {
     connect.is_alive().unwrap_or(false)
 }

@@ -1,13 +1,13 @@
-//! What libvirt's errors mean.
+//! Converts libvirt and I/O errors to driver errors.
 
 use drivers::{DriverError, ErrorKind};
 use virt::error::{Error, ErrorNumber};
 
-/// A failed call into libvirt.
+/// Classifies a libvirt error.
 #[expect(clippy::wildcard_enum_match_arm, reason = "the enum is another crate's")]
 pub(crate) fn libvirt(error: &Error) -> DriverError {
     if is_locked(error.message()) {
-        // Always the same words: what is known already is not told again.
+        // A constant message, so that the same failure is not reported repeatedly.
         let message = "its disks are still locked by another process; a shared file system keeps the locks of a \
                        lost host for a while";
         return DriverError::new(ErrorKind::Locked, message);
@@ -19,7 +19,7 @@ pub(crate) fn libvirt(error: &Error) -> DriverError {
             ErrorKind::Permanent
         }
         ErrorNumber::AuthFailed | ErrorNumber::AccessDenied => ErrorKind::Auth,
-        // The connection broke under the call: the daemon may have done it.
+        // The connection broke during the call, so the daemon may have executed it.
         ErrorNumber::Rpc | ErrorNumber::SystemError | ErrorNumber::OperationTimeout => {
             ErrorKind::Ambiguous
         }
@@ -28,7 +28,7 @@ pub(crate) fn libvirt(error: &Error) -> DriverError {
     DriverError::new(kind, error.message().to_owned())
 }
 
-/// Whether QEMU could not lock a disk. libvirt passes on what it said before it ended.
+/// Whether QEMU could not lock a disk. libvirt's message includes QEMU's last output.
 fn is_locked(message: &str) -> bool {
     message.split("Failed to get ").skip(1).any(|rest| {
         let rest = rest.strip_prefix("shared ").unwrap_or(rest);
@@ -37,12 +37,12 @@ fn is_locked(message: &str) -> bool {
     })
 }
 
-/// Whether libvirt knows no such domain.
+/// Whether the error is "no such domain".
 pub(crate) fn is_missing(error: &Error) -> bool {
     error.code().is_known_and(|code| code == ErrorNumber::NoDomain)
 }
 
-/// A failed call into the operating system.
+/// Returns a converter from I/O errors to transient errors about `what`.
 pub(crate) fn io(what: &str) -> impl FnOnce(std::io::Error) -> DriverError {
     let what = what.to_owned();
     move |error| DriverError::new(ErrorKind::Transient, format!("{what}: {error}"))
@@ -53,7 +53,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_locked_disk_is_known_by_what_qemu_says() {
+    fn lock_errors_are_recognised_by_their_message() {
         let rows = [
             (
                 "QEMU: -device virtio-blk: Failed to get \"write\" lock\nIs another process using it?",

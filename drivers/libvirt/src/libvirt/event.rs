@@ -1,4 +1,4 @@
-//! Lifecycle events of libvirt. The virt crate has no safe form of them.
+//! libvirt's lifecycle events. The virt crate has no safe API for them.
 #![allow(unsafe_code, reason = "libvirt's callbacks are C")]
 
 use std::{
@@ -15,11 +15,11 @@ use virt::{connect::Connect, event, sys};
 
 use crate::{host::lock, libvirt::connections::is_whole};
 
-/// What is done with the news of libvirt.
+/// Handles libvirt's events.
 pub(crate) struct News {
-    /// Every domain that changes is named here.
+    /// Broadcasts the id of every domain that changes.
     pub(crate) changes: broadcast::Sender<VmId>,
-    /// Guests that went down, and whether the host had them do so. libvirt tells that at the time and never again.
+    /// Guests that shut down, and whether the host caused it. libvirt reports the cause only in the event.
     downs: Mutex<HashMap<VmId, bool>>,
     /// Guests that were asked to shut down since they were started.
     asked: Mutex<HashSet<VmId>>,
@@ -39,10 +39,10 @@ impl News {
         lock(&self.asked).contains(&vm)
     }
 
-    /// Whether the host had a guest go down that has: its QEMU was sent a signal. If nothing is known of it, as after a
-    /// restart of this process, it has done so by itself.
+    /// Whether a guest shut down because its QEMU received a signal. If no event is known, as after a driver restart,
+    /// the guest is assumed to have shut down by itself.
     pub(crate) fn was_ended_by_host(&self, vm: VmId) -> bool {
-        // The news may be a moment later than the state.
+        // The event may arrive shortly after the state has changed.
         const PATIENCE: Duration = Duration::from_millis(200);
         const LOOK: Duration = Duration::from_millis(5);
         let begun = Instant::now();
@@ -56,7 +56,7 @@ impl News {
     }
 
     fn note(&self, vm: VmId, event: u32, detail: u32) {
-        // Guests that are not ours are among them, and of some nothing more is ever heard.
+        // Bound the map: it includes foreign guests, and some guests never get another event.
         const DOWNS_MAX: usize = 10_000;
         let mut downs = lock(&self.downs);
         match event {
@@ -77,7 +77,7 @@ impl News {
     }
 }
 
-/// Passes on what a connection tells, as long as it lives.
+/// Forwards a connection's events until it is dropped.
 pub(crate) struct Listener {
     connect: Connect,
     callback: c_int,
@@ -97,7 +97,7 @@ impl Drop for Listener {
     }
 }
 
-/// Starts the event loop, which must be before the first connection.
+/// Starts the event loop. Must be called before the first connection is opened.
 pub(crate) fn start() -> Result<()> {
     event::event_register_default_impl()?;
     std::thread::Builder::new().name("libvirt-events".to_owned()).spawn(|| {
@@ -108,15 +108,16 @@ pub(crate) fn start() -> Result<()> {
             }
         }
     })?;
-    // libvirt prints every error unless it is told where to.
-    // SAFETY: the function has the signature libvirt asks for and keeps nothing.
+    // libvirt prints every error unless a handler is set.
+    //
+    // SAFETY: the function has the signature that libvirt expects and keeps nothing.
     unsafe { sys::virSetErrorFunc(std::ptr::null_mut(), Some(quiet)) };
     Ok(())
 }
 
 unsafe extern "C" fn quiet(_: *mut c_void, _: sys::virErrorPtr) {}
 
-/// Has `news` told of every domain that changes.
+/// Sends the lifecycle events of all domains to `news`.
 pub(crate) fn listen(connect: Connect, news: &Arc<News>) -> Result<Listener> {
     let opaque = Box::into_raw(Box::new(news.clone())).cast::<c_void>();
     // SAFETY: a lifecycle callback is passed as the generic type, as libvirt's documentation asks;
@@ -174,7 +175,7 @@ unsafe extern "C" fn release(opaque: *mut c_void) {
     drop(unsafe { Box::from_raw(opaque.cast::<Arc<News>>()) });
 }
 
-/// The machine's boot, which the kernel names.
+/// The kernel's boot id.
 pub(crate) fn boot_id() -> std::io::Result<String> {
     Ok(std::fs::read_to_string("/proc/sys/kernel/random/boot_id")?.trim().to_owned())
 }
@@ -184,7 +185,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn who_had_a_guest_go_down_is_known_until_it_starts_again() {
+    fn shutdown_cause_is_kept_until_the_next_start() {
         let (news, vm) = (News::new(), VmId::from_u128(7));
         let down = |detail| news.note(vm, sys::VIR_DOMAIN_EVENT_SHUTDOWN, detail);
         assert!(!news.was_ended_by_host(vm), "nothing was heard of it");

@@ -1,5 +1,4 @@
-//! A domain's job, as libvirt counts it. The virt crate's own form of this call takes a null pointer
-//! for an array when there is no job.
+//! Statistics of a domain's job. The virt crate's wrapper treats a null pointer as an array when there is no job.
 #![allow(unsafe_code, reason = "calls of libvirt that the virt crate has not, or not soundly")]
 
 use std::{collections::BTreeMap, ffi::CStr};
@@ -7,7 +6,7 @@ use std::{collections::BTreeMap, ffi::CStr};
 use domain::operation::Progress;
 use virt::{domain::Domain, error::Error, sys};
 
-/// How far the domain's job is; none when it has none.
+/// The progress of the domain's job; `None` if it has none.
 pub(crate) fn progress(domain: &Domain) -> Result<Option<Progress>, Error> {
     let (mut kind, mut count) = (0, 0);
     let mut parameters: sys::virTypedParameterPtr = std::ptr::null_mut();
@@ -19,7 +18,7 @@ pub(crate) fn progress(domain: &Domain) -> Result<Option<Progress>, Error> {
         return Err(Error::last_error());
     }
     let counts = counts(parameters, count);
-    // SAFETY: what libvirt allocated above is given back once; it takes null.
+    // SAFETY: frees libvirt's allocation from above, once. Null is allowed.
     unsafe { sys::virTypedParamsFree(parameters, count) };
     if u32::try_from(kind) == Ok(sys::VIR_DOMAIN_JOB_NONE) {
         return Ok(None);
@@ -36,7 +35,7 @@ pub(crate) fn progress(domain: &Domain) -> Result<Option<Progress>, Error> {
     }))
 }
 
-/// The numbers among some parameters, by name.
+/// The numeric parameters, by name.
 fn counts(parameters: sys::virTypedParameterPtr, count: i32) -> BTreeMap<String, u64> {
     let count = usize::try_from(count).unwrap_or(0);
     if parameters.is_null() {
@@ -60,7 +59,7 @@ fn counts(parameters: sys::virTypedParameterPtr, count: i32) -> BTreeMap<String,
     numbers.collect()
 }
 
-/// Ends the domain's job. One that has ended already says so; what counts is seen afterwards.
+/// Aborts the domain's job. Ignores errors: the job may have ended already, and the caller checks the state afterwards.
 pub(crate) fn abort(domain: &Domain) {
     // SAFETY: the domain lives as long as the reference.
     unsafe { sys::virDomainAbortJob(domain.as_ptr()) };

@@ -1,4 +1,4 @@
-//! What libvirt says of a domain that is there.
+//! Reads a domain's disks and NICs from libvirt's XML.
 
 use std::{iter::successors, path::PathBuf};
 
@@ -79,43 +79,43 @@ struct LiveNetwork {
     bridge: Option<String>,
 }
 
-/// A disk that a guest has.
+/// A disk attached to a guest.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Attached {
-    /// Its name in the definition.
+    /// The target name, such as `vda`.
     pub(crate) target: String,
-    /// The layer that is written.
+    /// The top layer.
     pub(crate) file: PathBuf,
     /// The serial number of a volume.
     pub(crate) serial: Option<String>,
     pub(crate) is_written: bool,
-    /// The copy to which it is going.
+    /// The copy to which the disk is being mirrored.
     pub(crate) mirror: Option<Mirror>,
-    /// libvirt's numbers of the layers below that one, from the top.
+    /// libvirt's indexes of the backing layers, from the top down.
     pub(crate) below: Vec<u32>,
 }
 
-/// A copy that QEMU makes of what a guest writes.
+/// The destination of a block copy job.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Mirror {
     pub(crate) file: PathBuf,
-    /// Whether it has all.
+    /// Whether the copy is in sync.
     pub(crate) is_ready: bool,
 }
 
 impl LiveMirror {
-    /// Merges look the same, but for their name.
+    /// Merges also have a `<mirror>` element, with another `job`.
     fn copy(self) -> Option<Mirror> {
         let file = self.source?.file.filter(|_| self.job.as_deref() == Some("copy"))?;
         Some(Mirror { file, is_ready: self.ready.as_deref() == Some("yes") })
     }
 }
 
-/// A network card that a guest has.
+/// A NIC attached to a guest.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Card {
     pub(crate) mac: String,
-    /// The network of libvirt that it is on, or else the bridge.
+    /// The NIC's libvirt network. If `None`, it is on `bridge`.
     pub(crate) network: Option<String>,
     pub(crate) bridge: Option<String>,
 }
@@ -136,7 +136,7 @@ pub(crate) fn disks(domain: &Domain) -> Result<Vec<Attached>, DriverError> {
     Ok(live(domain)?.disks())
 }
 
-/// All network cards of a domain.
+/// All NICs of a domain.
 pub(crate) fn cards(domain: &Domain) -> Result<Vec<Card>, DriverError> {
     Ok(live(domain)?.cards())
 }
@@ -173,7 +173,7 @@ pub(crate) fn host_of(address: &str) -> Option<&str> {
     let host = rest.split(['/', '?']).next()?;
     let host = host.rsplit_once('@').map_or(host, |(_, host)| host);
     let bare = match host.rsplit_once(':') {
-        // A port, unless the colon is one of an IPv6 address.
+        // Strip the port, unless the colon is part of an IPv6 address.
         Some((bare, port)) if !port.is_empty() && port.bytes().all(|b| b.is_ascii_digit()) => bare,
         _ => host,
     };

@@ -1,4 +1,4 @@
-//! What libvirt says of an instance, in our words.
+//! Maps libvirt's domain states to observed states.
 
 use domain::instance::{Ended, Observed};
 use drivers::Halt;
@@ -6,20 +6,20 @@ use virt::{domain::Domain, error::Error, sys};
 
 use crate::record::{Held, Record};
 
-/// What there is, and whether its process may have to be ended: a guest that panicked while libvirtd
-/// was away is left standing, and so is one that was started to send the disks of an instance at rest.
+/// An observed state, and whether a leftover QEMU may have to be ended. QEMU is left over if the guest panicked while
+/// libvirtd was down, or if it was started only to send a stopped instance's disks.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct Seen {
     pub(crate) observed: Observed,
     pub(crate) left_standing: bool,
-    /// Why it stands still, if nobody has paused it.
+    /// Why the guest is paused, if no call paused it.
     pub(crate) halted: Option<Halt>,
-    /// It has gone down, and libvirt does not say whether it did so by itself.
+    /// The guest has shut down, and libvirt's state does not say whether it did so by itself.
     pub(crate) went_down: bool,
 }
 
 impl Seen {
-    /// An instance of which libvirt knows nothing.
+    /// An instance that has no domain.
     pub(crate) fn off(observed: Observed) -> Seen {
         Seen { observed, left_standing: false, halted: None, went_down: false }
     }
@@ -35,12 +35,12 @@ fn read(state: u32, reason: u32, record: &Record) -> Seen {
     let left_standing = state == sys::VIR_DOMAIN_CRASHED || sends_disks;
     let observed = match state {
         _ if sends_disks => ended(sys::VIR_DOMAIN_SHUTOFF_UNKNOWN, record),
-        // It came, and was not let go on yet. While it is still coming libvirt gives another reason.
+        // The guest has arrived and was not resumed yet. During the migration libvirt gives another reason.
         sys::VIR_DOMAIN_PAUSED if record.receiving => match reason {
             sys::VIR_DOMAIN_PAUSED_USER => Observed::Arrived,
             _ => Observed::Incoming,
         },
-        // We hold it for a moment, which nobody has asked for.
+        // The driver has paused it briefly for its own purposes.
         sys::VIR_DOMAIN_PAUSED if record.held.as_ref().is_some_and(Held::is_still) => {
             Observed::Running
         }
@@ -80,18 +80,18 @@ fn ended(reason: u32, record: &Record) -> Observed {
         sys::VIR_DOMAIN_SHUTOFF_CRASHED | sys::VIR_DOMAIN_SHUTOFF_FAILED => {
             Observed::Stopped(Ended::Crashed)
         }
-        // libvirtd forgets reasons when it restarts. An end that was seen in time is told already;
-        // of one that was not, nobody knows that it was in order.
+        // libvirtd forgets reasons when it restarts. An end that was observed in time is in the record. Any other may
+        // not have been clean.
         _ => Observed::Stopped(Ended::Crashed),
     }
 }
 
-/// Whether a guest stands still.
+/// Whether a guest is paused.
 pub(crate) fn is_still(domain: &Domain) -> Result<bool, Error> {
     Ok(raw_state(domain)?.0 == sys::VIR_DOMAIN_PAUSED)
 }
 
-/// The state and its reason as numbers; the enums of the virt crate have no order to match on.
+/// The state and its reason as numbers, because the virt crate's enums are not suited to matching.
 #[allow(unsafe_code, reason = "one call of libvirt with two out parameters")]
 fn raw_state(domain: &Domain) -> Result<(u32, u32), Error> {
     let (mut state, mut reason) = (0, 0);

@@ -1,4 +1,4 @@
-//! Whether an instance may leave its host, and with which disks.
+//! Checks and prepares an outgoing migration.
 
 use domain::disk::Layer;
 use drivers::{DriverError, ErrorKind};
@@ -17,8 +17,8 @@ use crate::{
 };
 
 impl Inner {
-    /// Refuses to send disks of this host of which more than what the guest writes would have to be copied: the rest would be
-    /// lost. Merges of the others end; they begin anew where the guest lands.
+    /// Fails if the VM has a local volume, or a local disk with several layers: only the top layer is copied, so the
+    /// rest would be lost. Cancels merges of pooled disks, which start over on the target.
     pub(crate) fn may_leave(&self, domain: &Domain) -> Result<(), DriverError> {
         let refused = |message: &str| Err(DriverError::new(ErrorKind::Conflict, message));
         let is_active = domain.is_active().map_err(|error| self.failed(&error))?;
@@ -37,7 +37,7 @@ impl Inner {
                 if stack.top() == Some(Layer::FIRST) {
                     continue;
                 }
-                // What others rest on, too, is never merged.
+                // Layers that are shared with a clone are never merged.
                 let is_shared = stack.layers().any(|layer| is_linked(&disk.file(layer)));
                 return refused(if is_shared {
                     "the VM's disks on this host share data with a clone, or with the VM that it was cloned from; move them \
@@ -51,7 +51,7 @@ impl Inner {
         Ok(())
     }
 
-    /// Starts the QEMU of an instance at rest, which only sends its disks.
+    /// Starts a paused QEMU for a stopped instance, only to send its disks.
     pub(crate) fn start_to_send(
         &self,
         domain: &Domain,

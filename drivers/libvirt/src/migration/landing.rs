@@ -1,5 +1,5 @@
-//! Where a guest lands: the paths that differ from host to host. Everything else of an instance that moves
-//! is as the sending host's libvirt has it, down to the machine's version and each device's address.
+//! Rewrites a migrating guest's definition with the target's paths. Everything else stays as the source's libvirt has
+//! it, including the machine version and device addresses.
 
 use std::path::{Path, PathBuf};
 
@@ -22,19 +22,19 @@ use crate::{
     },
 };
 
-/// The paths of one instance on one host, and the fence under which it was made there.
+/// An instance's paths on one host, and the fence under which it was created there.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Places {
     fence: u64,
     kernel: Option<PathBuf>,
     initrd: Option<PathBuf>,
-    /// In the order of the disks' names, the seed last, then volumes. Behind them the screen's socket: an older driver would
-    /// stop at a field for it, and takes this for one disk more than the guest has.
+    /// Disks by name, then the seed, the volumes and the VNC socket. The socket is in this list because an older driver
+    /// would reject a new field, but ignores an extra disk.
     disks: Vec<PathBuf>,
     console_socket: PathBuf,
     console_log: PathBuf,
-    /// What its UEFI remembers.
+    /// The UEFI variable store.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     nvram: Option<PathBuf>,
 }
@@ -64,7 +64,7 @@ impl Places {
         serde_json::from_str(text).map_err(|error| protocol(&error))
     }
 
-    /// A live definition as it is to be at these places.
+    /// Returns the live definition with these paths.
     #[expect(clippy::wildcard_enum_match_arm, reason = "the enum is another crate's")]
     pub(crate) fn apply(&self, live: &str) -> Result<String, DriverError> {
         let mut reader = Reader::from_str(live);
@@ -73,7 +73,7 @@ impl Places {
         loop {
             let event = match reader.read_event().map_err(|error| protocol(&error))? {
                 Event::Eof => break,
-                // The chain of a disk's files is found anew where it lands.
+                // The target's libvirt detects the backing chain itself.
                 Event::Start(element) if is_chain(&path, &element) => {
                     reader.read_to_end(element.name()).map_err(|error| protocol(&error))?;
                     continue;
@@ -113,7 +113,7 @@ impl Places {
         String::from_utf8(writer.into_inner()).map_err(|error| protocol(&error))
     }
 
-    /// Where a disk of the guest lies. Which of its layers is written only the sending host knows.
+    /// A disk's path on the target. Keeps the source's file name, because only the source knows the top layer.
     fn disk(&self, file: &Path) -> Option<PathBuf> {
         let known = |path: &Path| {
             let (first, _) = layer::of(path);
@@ -124,7 +124,7 @@ impl Places {
         Some(place.with_file_name(file.file_name()?))
     }
 
-    /// An element with its path, if it has one that differs.
+    /// Replaces an element's host-specific attribute, if it has one.
     fn placed<'a>(
         &self,
         path: &[String],
@@ -166,14 +166,15 @@ impl Places {
         Ok(placed)
     }
 
-    /// The screen, written anew: libvirt has several forms for it. Where an older driver expects none libvirt finds a place.
+    /// Builds a new `<graphics>` element, because libvirt writes it in several forms. If an older target gave no
+    /// socket, libvirt chooses one.
     fn screen(&self) -> Result<String, DriverError> {
         let socket = self.disks.iter().rfind(|path| xml::is_screen_socket(path));
         let screen = Graphics::at(socket.cloned());
         quick_xml::se::to_string(&screen).map_err(|error| protocol(&error))
     }
 
-    /// What the text at a path becomes, if it is a place.
+    /// The new text of the element at `path`, if that text is a host-specific path.
     fn text(&self, path: &[String]) -> Option<&str> {
         let place = if is(path, &["domain", "os", "kernel"]) {
             &self.kernel
@@ -214,9 +215,9 @@ fn protocol(error: &dyn std::fmt::Display) -> DriverError {
 mod tests {
     use super::*;
 
-    /// Above all not the CPU, whatever newer guests get.
+    /// In particular the CPU model stays, even if new guests get another one.
     #[test]
-    fn only_the_places_change() {
+    fn only_host_paths_change() {
         let places = Places {
             fence: 9,
             kernel: Some("/there/kernel".into()),
@@ -258,7 +259,7 @@ mod tests {
         let older = Places { disks: places.disks[..2].to_vec(), ..places.clone() };
         let there = there.replace(" socket=\"/there/qemu/screen\"", "");
         assert_eq!(older.apply(live).unwrap(), there);
-        // Where a volume was detached the next one does not get its place.
+        // After a volume was detached, the next volume does not get its path.
         let disks = ["/p/vms/1/root.qcow2", "/p/volumes/7/disk.qcow2", "/p/volumes/8/disk.qcow2"];
         let pooled = Places { disks: disks.map(PathBuf::from).into(), ..places.clone() };
         for (here, there) in [

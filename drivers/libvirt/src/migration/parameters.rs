@@ -1,4 +1,4 @@
-//! How libvirt is asked to send a guest.
+//! libvirt's flags and parameters for a migration.
 
 use domain::operation::CopyPolicy;
 use drivers::{Departure, DriverError};
@@ -14,7 +14,6 @@ use crate::{
 };
 
 impl Inner {
-    /// Flags and parameters.
     pub(crate) fn migration_parameters(
         &self,
         departure: &Departure,
@@ -44,12 +43,12 @@ impl Inner {
         let (pooled, copied): (Vec<_>, Vec<_>) =
             written.partition(|disk| self.is_pooled(&disk.file));
         let disks: Vec<String> = copied.into_iter().map(|disk| disk.target).collect();
-        // The base of each disk is on the target already: only what the guest wrote is copied.
+        // The target already has each disk's base image, so only the top layer is copied.
         if !disks.is_empty() {
             flags |= sys::VIR_MIGRATE_NON_SHARED_INC;
         }
-        // libvirt knows some file systems that hosts share; that the target sees the same pool is known, and
-        // its disks are cached by nobody.
+        // libvirt recognises only some shared file systems. This is safe: the target is known to see the same pool, and
+        // pooled disks are not cached.
         if departure.pooled || !pooled.is_empty() {
             flags |= sys::VIR_MIGRATE_UNSAFE;
         }

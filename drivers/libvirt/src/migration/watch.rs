@@ -1,9 +1,9 @@
-//! When a guest writes faster than it is copied.
+//! Detects a migration that does not converge.
 
 use domain::operation::Progress;
 
-/// What ends a sending before it has ended by itself: rounds that begin with no less to be copied
-/// than an earlier one. Within a round what remains always falls.
+/// Counts the rounds since the data remaining at the start of a round reached a new minimum. Within a round it always
+/// falls, so only the starts are compared.
 pub(super) struct Watch {
     pub(super) rounds_max: u32,
     pub(super) round: u32,
@@ -16,7 +16,7 @@ impl Watch {
         Watch { rounds_max, round: 0, least_bytes: u64::MAX, since_round: 0 }
     }
 
-    /// Whether what remains has not fallen for too many rounds.
+    /// Whether the remaining data has not fallen for more than `rounds_max` rounds.
     pub(super) fn is_hopeless(&mut self, progress: Progress) -> bool {
         if progress.rounds == self.round {
             return false;

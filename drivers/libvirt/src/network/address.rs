@@ -1,4 +1,4 @@
-//! Where guests are reached: as their agents say, else as the host's DHCP server has given out.
+//! Guests' IP addresses, from the guest agent or else from the host's DHCP leases.
 
 use std::{collections::BTreeSet, ffi::CStr, net::IpAddr};
 
@@ -9,10 +9,10 @@ use virt::{domain::Domain, error::Error, sys};
 
 use crate::host::Inner;
 
-/// How long an agent is given to answer, seconds.
+/// Timeout of agent commands, seconds.
 const PATIENCE_S: i32 = 5;
 
-/// Of a running domain's definition, the hardware addresses of its cards.
+/// The part of a live definition with the NICs' MAC addresses.
 #[derive(Deserialize)]
 struct Live {
     devices: Devices,
@@ -36,7 +36,8 @@ struct Mac {
 }
 
 impl Inner {
-    /// The addresses of a guest's cards. It may have networks of its own, in which nobody else reaches it.
+    /// The addresses of a guest's NICs. Interfaces that exist only inside the guest are skipped, as they are not
+    /// reachable.
     pub(crate) fn addresses(&self, id: VmId) -> Result<Vec<IpAddr>, DriverError> {
         let domain = self.existing(id)?;
         let live = domain.xml_desc(0).map_err(|error| self.failed(&error))?;
@@ -50,7 +51,7 @@ impl Inner {
         }
         let ours = |mac: &str| cards.iter().any(|card| card.mac.address.eq_ignore_ascii_case(mac));
         let known = |source| {
-            // Without an agent, or without a network of the host's, that is an error.
+            // This fails without an agent, or without a libvirt network.
             let found = interfaces(&domain, source).unwrap_or_default().into_iter();
             let found = found.filter(|(mac, _)| ours(mac)).map(|(_, address)| address);
             found.filter(is_reached).collect::<BTreeSet<IpAddr>>()
@@ -64,7 +65,7 @@ impl Inner {
     }
 }
 
-/// Whether others than the next machine reach it.
+/// Whether an address is neither loopback nor link-local.
 fn is_reached(address: &IpAddr) -> bool {
     match address {
         IpAddr::V4(address) => !address.is_loopback() && !address.is_link_local(),
@@ -72,25 +73,25 @@ fn is_reached(address: &IpAddr) -> bool {
     }
 }
 
-/// Each address with the hardware address of its card. The virt crate has the call too, and leaves its memory behind.
+/// Lists IP addresses with their NIC's MAC address. The virt crate's wrapper for this call leaks memory.
 #[allow(unsafe_code, reason = "what libvirt allocates is to be freed")]
 fn interfaces(domain: &Domain, source: u32) -> Result<Vec<(String, IpAddr)>, Error> {
     let text = |text: *const std::ffi::c_char| {
-        // SAFETY: libvirt's texts end with a NUL and live until they are freed below.
+        // SAFETY: libvirt's strings end with a NUL and live until they are freed below.
         (!text.is_null()).then(|| unsafe { CStr::from_ptr(text) }.to_string_lossy().into_owned())
     };
     let mut found = std::ptr::null_mut();
     // SAFETY: the domain lives as long as the reference, and the pointer is to a local.
     let count = unsafe {
-        // It is libvirt's own choice to wait for ever.
+        // By default libvirt waits forever.
         sys::virDomainAgentSetResponseTimeout(domain.as_ptr(), PATIENCE_S, 0);
         sys::virDomainInterfaceAddresses(domain.as_ptr(), &mut found, source, 0)
     };
     let count = usize::try_from(count).map_err(|_| Error::last_error())?;
     let mut addresses = Vec::new();
     for index in 0..count {
-        // SAFETY: libvirt has made an array of `count` interfaces, each with an array of `naddrs` addresses. Each of
-        // them is freed once, after its texts were copied.
+        // SAFETY: libvirt has allocated an array of `count` interfaces, each with `naddrs` addresses. Each interface is
+        // freed once, after its strings were copied.
         unsafe {
             let interface = *found.add(index);
             let mac = text((*interface).hwaddr).unwrap_or_default();
@@ -102,7 +103,7 @@ fn interfaces(domain: &Domain, source: u32) -> Result<Vec<(String, IpAddr)>, Err
             sys::virDomainInterfaceFree(interface);
         }
     }
-    // SAFETY: the array is from malloc, as the call's documentation says, and nothing is in it any more.
+    // SAFETY: the array is from malloc, as libvirt documents, and its elements have been freed.
     unsafe { libc::free(found.cast()) };
     Ok(addresses)
 }

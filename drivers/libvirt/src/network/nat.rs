@@ -1,7 +1,7 @@
-//! The networks that `nat` means: private to the host, with address translation. Projects share one; each that is
-//! isolated has its own.
+//! The `nat` networks: private to the host, with address translation. Projects share one, except that each isolated
+//! project has its own.
 //!
-//! No rules of ours are between them: libvirt's reject every new connection from one of its networks to another.
+//! The driver adds no firewall rules: libvirt's own rules reject new connections from one of its networks to another.
 
 use std::net::Ipv4Addr;
 
@@ -11,15 +11,15 @@ use serde::{Deserialize, Serialize};
 
 use crate::network::subnet::{self, Subnet};
 
-/// The one that projects share.
+/// Name of the shared network.
 pub(crate) const SHARED: &str = "novacron-nat";
 const SHARED_SUBNET: Subnet = Subnet::of(Ipv4Addr::new(192, 168, 222, 0), 24);
 
-/// What the name of a project's own begins with. The project's follows, so that no two are alike, and it is the same on
-/// all hosts: a guest that moves takes it along.
+/// Prefix of an isolated project's network, followed by the project's name. The name is the same on all hosts, because
+/// a migrating guest keeps it.
 pub(crate) const OWN: &str = "novacron-nat-";
 
-/// The network that a VM's cards on `nat` are attached to; none when it has no such card.
+/// The network for a VM's `nat` NICs; `None` if it has none.
 pub(crate) fn name(order: &Order) -> Option<String> {
     let has_card = order.spec.nics.iter().any(|nic| nic.network == vm::Network::Nat);
     has_card.then(|| match order.isolated {
@@ -75,13 +75,13 @@ struct Range {
     end: Ipv4Addr,
 }
 
-/// The definition of one of them, on a host where these addresses are taken.
+/// The definition of a `nat` network. A project's network avoids the subnets in `taken`.
 pub(crate) fn definition(name: &str, taken: &[Subnet]) -> Result<String, DriverError> {
     let full =
         || DriverError::new(ErrorKind::Permanent, "no /24 of 10.192.0.0/10 is free on the host");
     let (bridge, subnet) = match name.strip_prefix(OWN) {
         None => ("novacron0", SHARED_SUBNET),
-        // libvirt puts the first number there that is free, and keeps it: a project's name may be too long for a bridge.
+        // libvirt replaces `%d` with the first free number and keeps it. A project's name may be too long for a bridge.
         Some(project) => ("novacron-%d", subnet::free(project, taken).ok_or_else(full)?),
     };
     let network = Network {
@@ -98,10 +98,10 @@ pub(crate) fn definition(name: &str, taken: &[Subnet]) -> Result<String, DriverE
         .map_err(|error| DriverError::new(ErrorKind::Permanent, error.to_string()))
 }
 
-/// What libvirt says of a network, anybody's.
+/// The definition of any libvirt network.
 #[derive(Deserialize)]
 pub(crate) struct Known {
-    /// The cards of running guests that are attached to it.
+    /// The number of running guests' NICs on the network.
     #[serde(rename = "@connections", default)]
     pub(crate) connections: u32,
     #[serde(default)]
@@ -126,7 +126,7 @@ impl Known {
         })
     }
 
-    /// Its IPv4 addresses.
+    /// The network's IPv4 subnets.
     pub(crate) fn subnets(&self) -> impl Iterator<Item = Subnet> {
         self.ip.iter().filter_map(|ip| {
             let netmask = ip.netmask.as_ref().and_then(|mask| mask.parse::<Ipv4Addr>().ok());
@@ -156,7 +156,7 @@ mod tests {
     }
 
     #[test]
-    fn anybodys_network_is_read() {
+    fn foreign_networks_are_parsed() {
         let rows = [
             (
                 "<network><name>lan</name><forward mode='bridge'/><bridge name='br0'/></network>",

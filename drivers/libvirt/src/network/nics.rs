@@ -1,4 +1,4 @@
-//! Network cards, in a definition and while a guest runs. A card is known by its hardware address.
+//! NICs: their XML, and hotplug. A NIC is identified by its MAC address.
 
 use domain::vm::Network;
 use drivers::{DriverError, Order};
@@ -13,7 +13,7 @@ use crate::{
     record::Record,
 };
 
-/// A network card as libvirt wants it, in or beside a definition.
+/// An `<interface>` element, for a definition or for hotplug.
 #[derive(Serialize)]
 #[serde(rename = "interface")]
 pub(crate) struct Interface {
@@ -54,7 +54,7 @@ impl Interface {
         }
     }
 
-    /// Those that a guest is to have.
+    /// The NICs that a guest should have.
     pub(crate) fn all(order: &Order) -> Vec<Interface> {
         wanted(order).into_iter().map(Interface::new).collect()
     }
@@ -76,7 +76,7 @@ fn wanted(order: &Order) -> Vec<Card> {
     order.spec.nics.iter().zip(0..).map(card).collect()
 }
 
-/// Whether a guest has a card already. On `nat` it keeps the network that it was started with.
+/// Whether two NICs are equivalent. All `nat` networks count as equal: a guest keeps the one that it was started with.
 fn is_same(one: &Card, other: &Card) -> bool {
     one.mac.eq_ignore_ascii_case(&other.mac)
         && one.network.is_some() == other.network.is_some()
@@ -84,7 +84,7 @@ fn is_same(one: &Card, other: &Card) -> bool {
 }
 
 impl Inner {
-    /// Plugs and unplugs network cards of a guest that is there.
+    /// Hotplugs and unplugs the NICs of a running guest.
     pub(crate) fn change_cards(
         &self,
         order: &Order,
@@ -92,7 +92,7 @@ impl Inner {
         domain: &Domain,
     ) -> Result<(), DriverError> {
         let (there, wanted) = (live::cards(domain)?, wanted(order));
-        // One that was adopted keeps the networks that it has until its next start.
+        // An adopted guest keeps its networks until its next start.
         let is_adopted = record.runs_as_adopted();
         let is_same = |one: &Card, other: &Card| {
             is_same(one, other) || is_adopted && one.mac.eq_ignore_ascii_case(&other.mac)
@@ -116,7 +116,7 @@ impl Inner {
         Ok(())
     }
 
-    /// Gives a guest a device.
+    /// Hotplugs a device.
     pub(crate) fn plug(&self, domain: &Domain, device: &str) -> Result<(), DriverError> {
         let live = domain.attach_device_flags(device, virt::sys::VIR_DOMAIN_AFFECT_LIVE);
         live.map_err(|error| self.failed(&error))?;
@@ -124,7 +124,7 @@ impl Inner {
         Ok(())
     }
 
-    /// Asks a guest for a device, and waits until it is gone. Nobody else may get a disk before.
+    /// Unplugs a device. Fails unless the guest has released it, because until then a disk must not go to another VM.
     pub(crate) fn unplug(
         &self,
         domain: &Domain,
@@ -132,7 +132,7 @@ impl Inner {
         what: &str,
         is_there: impl Fn() -> Result<bool, DriverError>,
     ) -> Result<(), DriverError> {
-        // libvirt waits for some seconds itself. One that it has asked for before it may refuse to ask for again.
+        // libvirt waits a few seconds itself, and may refuse to repeat an earlier request.
         let asked = domain.detach_device_flags(device, virt::sys::VIR_DOMAIN_AFFECT_LIVE);
         if is_there()? {
             if let Err(error) = asked {
@@ -145,7 +145,7 @@ impl Inner {
     }
 }
 
-/// The definition at rest is made anew with each start; until then it is for people to read.
+/// Only logs a failure to update the persistent definition: it is informational until the next start rewrites it.
 fn note_change(changed: Result<(), virt::error::Error>) {
     if let Err(error) = changed {
         tracing::debug!(%error, "a guest's definition at rest is not as it is now");
@@ -157,7 +157,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_card_is_known_by_its_address_and_where_it_leads() {
+    fn nics_are_compared_by_mac_and_attachment() {
         let card = |mac: &str, network: Option<&str>, bridge: Option<&str>| Card {
             mac: mac.to_owned(),
             network: network.map(str::to_owned),

@@ -1,28 +1,28 @@
-//! The addresses of a new network: none that the host uses or knows a way to.
+//! Chooses a subnet for a new network that overlaps none of the host's addresses and routes.
 
 use std::net::Ipv4Addr;
 
 use domain::id::Digest;
 
-/// IPv4 addresses that begin alike.
+/// An IPv4 subnet.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Subnet {
     first: u32,
     prefix: u32,
 }
 
-/// What the networks of isolated projects are parts of.
+/// The range from which isolated projects get their subnets.
 const RANGE: Subnet = Subnet::of(Ipv4Addr::new(10, 192, 0, 0), 10);
-/// How long the prefix of one is.
+/// Prefix length of a project's subnet.
 const PREFIX: u32 = 24;
 
 impl Subnet {
-    /// The one with this address. No prefix is longer than 32.
+    /// The subnet that contains `address`. `prefix` must be at most 32.
     pub(crate) const fn of(address: Ipv4Addr, prefix: u32) -> Subnet {
         Subnet { first: address.to_bits() & mask(prefix), prefix }
     }
 
-    /// One of its addresses.
+    /// The address with this host number.
     pub(crate) fn address(self, number: u8) -> Ipv4Addr {
         Ipv4Addr::from_bits(self.first | u32::from(number))
     }
@@ -39,7 +39,7 @@ const fn mask(prefix: u32) -> u32 {
     }
 }
 
-/// All that a host's routing tables lead to, its own addresses too, as the kernel tells in `/proc/net/fib_trie`.
+/// Parses `/proc/net/fib_trie`: the destinations in all routing tables, including the host's own addresses.
 pub(crate) fn routes(trie: &str) -> Vec<Subnet> {
     let mut address = None;
     let mut found = Vec::new();
@@ -55,11 +55,11 @@ pub(crate) fn routes(trie: &str) -> Vec<Subnet> {
     found
 }
 
-/// A free one for a project: on every host the same, unless it is taken there, so that a guest that moves keeps its
-/// address.
+/// Chooses a free subnet for a project. It is the same on every host where it is free, so that a migrating guest keeps
+/// its address.
 pub(crate) fn free(project: &str, taken: &[Subnet]) -> Option<Subnet> {
     const COUNT: u32 = 1 << (PREFIX - RANGE.prefix);
-    // What has the whole range, such as the default route, leaves no choice.
+    // Ignore routes that cover the whole range, such as the default route.
     let taken = || taken.iter().filter(|taken| taken.prefix > RANGE.prefix);
     let [high, low, ..] = *Digest::sha256(project.as_bytes()).as_bytes();
     let wanted = u32::from(u16::from_be_bytes([high, low]));

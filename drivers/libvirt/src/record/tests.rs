@@ -1,4 +1,4 @@
-//! What a driver notes of its instances, and reads again.
+//! Tests of the instance records.
 
 use std::collections::BTreeMap;
 
@@ -25,10 +25,10 @@ fn a_fence_only_rises_and_outlives_a_restart() {
     assert!(records.networks().unwrap().is_empty());
     records.claim(id, fence(6)).unwrap();
     assert_eq!(records.claim_to_make(id, fence(6)).unwrap_err().kind, ErrorKind::Fenced);
-    // Made again under a newer fence, as often as it takes.
+    // A newer fence recreates the instance, and the call can be repeated.
     records.claim_to_make(id, fence(7)).unwrap();
     assert!(records.claim_to_make(id, fence(7)).unwrap().blank);
-    // Of a record from before it was noted, and of files without one, nobody knows.
+    // A record from before `blank` existed, or files without a record, may mean written disks.
     std::fs::write(records.path(id), r#"{"fence":7,"starts":0}"#).unwrap();
     assert!(!records.claim_to_make(id, fence(8)).unwrap().blank);
     let other = VmId::from_u128(8);
@@ -94,7 +94,7 @@ fn the_first_release_reads_the_record_of_an_instance_that_was_started() {
 
 #[test]
 fn a_record_is_forgotten_when_no_late_call_can_come() {
-    // An instance's actor makes five attempts of a call and a look, with what it knew under a lease.
+    // An instance's actor makes five attempts, each a call and an observation, based on state read under a lease.
     const ATTEMPTS: u64 = 5;
     const LEASE_MS_MAX: u64 = 120_000;
     let latest_ms = LEASE_MS_MAX + ATTEMPTS * 2 * domain::limit::DRIVER_CALL_MS_MAX;

@@ -12,7 +12,7 @@ impl Around for Host {
     }
 }
 
-/// What is read of a domain with these devices and parts.
+/// Builds and reads a definition with these devices and elements.
 fn found(os: &str, devices: &str, parts: &str) -> Adoptable {
     let definition = format!(
         "<domain type='kvm' id='3' xmlns:qemu='q'><name>Old Web</name><memory unit='KiB'>1048577</memory>\
@@ -62,9 +62,9 @@ fn a_plain_domain_is_a_vm_and_loses_nothing() {
     assert_eq!((&*found.name, found.spec), ("Old Web", expected));
 }
 
-/// What is said of the only thing that a domain has besides a disk.
+/// Each case is a domain with a disk and one unsupported setting.
 #[test]
-fn what_a_vm_cannot_have_is_named() {
+fn unsupported_settings_are_listed_as_lost() {
     let card = |kind: &str, more: &str| {
         format!("<interface type='{kind}'><mac address='52:54:00:aa:00:01'/>{more}</interface>")
     };
@@ -115,7 +115,7 @@ fn what_a_vm_cannot_have_is_named() {
 }
 
 #[test]
-fn what_stands_in_the_way_is_told_with_its_remedy() {
+fn obstacles_are_reported_with_a_remedy() {
     let raw = disk("/a", "vda", "").replace("qcow2", "raw");
     for (os, devices, expected) in [
         (Q35, raw, "its disk vda is raw and not qcow2; shut the guest down"),

@@ -1,30 +1,31 @@
-//! Disks without QEMU: what was written last is found, and what a snapshot keeps stays, whatever is interrupted.
+//! A model of disk layers without QEMU. Checks that the latest writes and the content of snapshots survive any
+//! interruption.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::*;
 
-/// Numbers at places of a disk.
+/// Values by position on the disk.
 type Content = BTreeMap<u8, u64>;
 
 #[derive(Clone)]
 struct File {
     below: Option<Layer>,
-    /// Which content it has. A clone may have the same one.
+    /// Index of the content, which a clone may share.
     inode: usize,
 }
 
-/// A disk, the guest that writes it, and what both must be like.
+/// A disk, its guest, and the expected content.
 struct World {
     random: fastrand::Rng,
     inodes: Vec<Content>,
     files: BTreeMap<Layer, File>,
-    /// What the guest writes, if there is one.
+    /// The layer that the guest writes, if it runs.
     written: Option<Layer>,
     now: Content,
-    /// Snapshots, and their content once they have begun.
+    /// Snapshots, and their content once their layer exists.
     kept: BTreeMap<Layer, Option<Content>>,
-    /// Disks that rest on these, from the highest on, and their content.
+    /// Each clone's backing inodes, from the top down, and its content.
     clones: Vec<(Vec<usize>, Content)>,
     number: u64,
 }
@@ -77,7 +78,7 @@ impl World {
         self.now.insert(place, number);
     }
 
-    /// The guest ends, or starts with the highest layer.
+    /// Stops the guest, or starts it from the highest layer.
     fn toggle(&mut self) {
         self.written = if self.written.is_some() { None } else { self.stack().top() };
         self.note_begun(self.stack().top());
@@ -91,7 +92,7 @@ impl World {
         }
     }
 
-    /// Begins the layers that are to be kept and have not begun.
+    /// Creates the missing snapshot layers.
     fn keep(&mut self) {
         let layers: Vec<Layer> = self.kept.keys().copied().collect();
         for layer in layers {
@@ -100,7 +101,7 @@ impl World {
             if layer <= top {
                 continue;
             }
-            // What was begun for a running guest and not given to it is made anew.
+            // Recreate layers that the running guest was never switched to.
             self.files.retain(|other, _| *other <= top);
             self.begin(layer, top);
             if self.is_interrupted() {
@@ -158,7 +159,7 @@ impl World {
         let (from, to) = (self.files[&top].inode, self.files[&base].inode);
         for (place, number) in self.inodes[from].clone() {
             if self.is_interrupted() {
-                // Meanwhile somebody may begin to rest on both.
+                // A clone may be created from both layers meanwhile.
                 self.clone_disk();
                 return;
             }
@@ -173,7 +174,7 @@ impl World {
                 return;
             }
         } else if self.written.is_some() {
-            // The guest stands still until the merged file is gone. It may end before that.
+            // The guest is paused until the merged file is removed. It may end before that.
             if self.is_interrupted() {
                 self.written = None;
                 return;
@@ -248,7 +249,7 @@ fn nothing_is_lost_whatever_is_interrupted() {
             };
             world.check(&format!("seed {seed}, step {step}, {what}"));
         }
-        // Once nobody needs any of it one layer is left.
+        // Without snapshots and clones, one layer remains.
         world.kept.clear();
         world.clones.clear();
         world.written = None;
@@ -261,7 +262,7 @@ fn nothing_is_lost_whatever_is_interrupted() {
 }
 
 #[test]
-fn files_are_known_by_their_names() {
+fn file_name_gives_disk_and_layer() {
     for (file, first, layer) in [
         ("/vm/root.qcow2", "/vm/root.qcow2", 0),
         ("/vm/root.4.qcow2", "/vm/root.qcow2", 4),

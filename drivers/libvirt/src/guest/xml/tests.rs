@@ -1,4 +1,4 @@
-//! What libvirt is told of guests of all kinds.
+//! Tests of the domain XML for different specs.
 
 use std::sync::Arc;
 
@@ -10,7 +10,7 @@ use domain::{
 
 use super::*;
 
-/// The definition of a guest with a disk, a seed and two cards.
+/// The definition of a guest with a disk, a seed and two NICs.
 fn defined(change: fn(&mut VmSpec, &mut Parts)) -> String {
     let name = |text: &str| Name::new(text).unwrap();
     let mut spec = VmSpec::new(name("disk"), 1, 64);
@@ -108,11 +108,11 @@ fn a_definition_has_what_the_spec_asks_for() {
     }
 }
 
-/// As many ports are free whatever a guest has: what is plugged in later takes one each.
+/// Every guest has the same number of spare ports. Each hotplugged device takes one.
 #[test]
 fn ports_are_free() {
     type Change = fn(&mut VmSpec, &mut Parts);
-    // Two disks, two cards, the agent's channel and the balloon are plugged in.
+    // Ports in use: two disks, two NICs, the agent's channel and the balloon.
     let cases: [(Change, usize); 4] = [
         (|_, _| (), 6),
         (|spec, _| spec.nics.clear(), 4),
