@@ -1,16 +1,16 @@
-//! Names that people give to things.
+//! Validated names of resources.
 
 use smol_str::SmolStr;
 
-/// `^[a-z0-9-]{1,63}$`: safe in a path, a URL, a host name and a libvirt domain name alike, so no
-/// user's text ever has to be escaped anywhere.
+/// A name that matches `^[a-z0-9-]{1,63}$`. It is safe in paths, URLs, host names and libvirt domain names, so it never
+/// needs escaping.
 ///
-/// Up to 23 characters lie in it: indexes are full of names, and are copied piece by piece. What lies elsewhere
-/// would have to be looked up each time, to count one more or one less that refers to it.
+/// Up to 23 characters are stored inline. Indexes hold many names and are copied in chunks, and each name on the heap
+/// would cost a reference count update per copy.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Name(SmolStr);
 
-/// Why a text is no [`Name`].
+/// The error for a string that is not a valid [`Name`].
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{}: use 1 to 63 of a-z, 0-9 and '-'", problem(.0))]
 pub struct InvalidName(String);
@@ -31,7 +31,7 @@ impl Name {
     pub fn new(text: &str) -> Result<Name, InvalidName> {
         let fits = (1..=63).contains(&text.len())
             && text.bytes().all(|b| matches!(b, b'a'..=b'z' | b'0'..=b'9' | b'-'));
-        // A refused text may be long or hostile: the message carries only its beginning.
+        // The input may be long or hostile, so the error keeps only its beginning.
         if fits {
             Ok(Name(SmolStr::new(text)))
         } else {
@@ -50,14 +50,14 @@ impl Name {
         Name(SmolStr::new_static("-"))
     }
 
-    /// The text.
+    /// The name as a string.
     #[must_use]
     pub fn as_str(&self) -> &str {
         &self.0
     }
 }
 
-/// How a text that is checked when it is made is shown, read and stored: as that text.
+/// Implements `Display`, `FromStr` and serde for a validated string type.
 macro_rules! checked_text {
     ($kind:ident, $invalid:ident, $expected:literal) => {
         impl std::fmt::Display for $kind {
@@ -83,7 +83,7 @@ macro_rules! checked_text {
             fn deserialize<D: serde::Deserializer<'de>>(
                 deserializer: D,
             ) -> Result<$kind, D::Error> {
-                // Read where it lies: there are several of them in every entry of the log.
+                // A visitor avoids an allocation: every log entry has several of these strings.
                 struct Text;
 
                 impl serde::de::Visitor<'_> for Text {

@@ -1,4 +1,4 @@
-//! A node: our process on a machine, a peer of the Raft group.
+//! Nodes: the `novacron` processes that form the Raft group.
 
 mod clock;
 mod command;
@@ -23,7 +23,7 @@ use crate::{
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Node {
-    /// Its identity, never given twice.
+    /// Never reused.
     pub id: NodeId,
     /// Its name, unique in the cluster.
     pub name: Name,
@@ -31,7 +31,7 @@ pub struct Node {
     pub peer_address: String,
     /// Where clients reach it, `host:port`.
     pub api_address: String,
-    /// The identity of its data directory.
+    /// The id of its data directory.
     pub store: StoreId,
     /// SHA-256 of its public key.
     pub key_sha256: Digest,
@@ -44,7 +44,7 @@ pub struct Node {
     /// The program's version, as it reported last.
     #[serde(default)]
     pub version: String,
-    /// The hosts of its configuration that it does not drive, and why.
+    /// Configured hosts that it does not drive, each with the reason.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub hosts_not_taken_up: BTreeMap<Name, String>,
     /// Wall time when it joined, Unix milliseconds.
@@ -53,12 +53,12 @@ pub struct Node {
     pub revision: Revision,
 }
 
-/// How a node is, besides what decisions rest on. It is no row, since it comes again and again.
+/// A node's health data. It changes with every report, so it is not stored in a row.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Condition {
-    /// By how much its clock is ahead of the leader's, milliseconds. The way of its report to the leader is a part
-    /// of it, so it is told in steps of [`limit::CLOCK_SKEW_STEP_MS`].
+    /// How far its clock is ahead of the leader's, milliseconds. This includes the report's latency, so it is rounded
+    /// to steps of [`limit::CLOCK_SKEW_STEP_MS`].
     pub clock_skew_ms: i64,
     /// The slowest sync of its log in the half minute before the report, milliseconds.
     pub slowest_sync_ms: u32,
@@ -66,20 +66,20 @@ pub struct Condition {
     pub certificate_until_wall_ms: u64,
     /// Lease time of the report, milliseconds.
     pub at_ms: u64,
-    /// What its clock said then, Unix milliseconds. Since protocol 5.
+    /// Its own clock at the time of the report, Unix milliseconds. Since protocol 5.
     #[serde(default, skip_serializing_if = "crate::state::is_zero")]
     pub wall_ms: u64,
 }
 
 impl Condition {
-    /// What its clock says at a lease time, if it goes right since the report.
+    /// Extrapolates the node's wall clock from its report to the lease time `at_ms`.
     #[must_use]
     pub fn wall_ms_at(&self, at_ms: u64) -> u64 {
         self.wall_ms.saturating_add(at_ms.saturating_sub(self.at_ms))
     }
 }
 
-/// The same as the node itself knows it.
+/// The part of a [`Condition`] that the node measures itself.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct OwnCondition {
@@ -110,7 +110,7 @@ impl Resource for Node {
 }
 
 impl State {
-    /// What a node said of itself, unless that is long ago.
+    /// The node's last reported condition, unless it is older than [`limit::CONDITION_MS`].
     #[must_use]
     pub fn condition_of(&self, node: NodeId) -> Option<&Condition> {
         let condition = self.conditions.get(&node)?;
@@ -123,18 +123,19 @@ impl State {
         self.nodes.values().find(|node| node.name == *name)
     }
 
-    /// Whether `node` was a member once and is no more. Ids are log indexes, so every id up to the
-    /// newest entry that is not a member's either never was one or was removed.
+    /// Whether `node` is a former member. Ids are log indexes, so an id up to the newest entry that belongs to no
+    /// member was either removed or never used.
     #[must_use]
     pub fn is_removed(&self, node: NodeId) -> bool {
         !self.nodes.contains_key(&node) && node <= self.index
     }
 
-    /// The node whose disk is too full for growth, if there is one.
+    /// A node whose disk is too full for the state to grow, if any.
     #[must_use]
     pub fn full_disk(&self) -> Option<&Node> {
         let limit = self.setting(Key::DiskFullPercent);
-        // One that is gone may have died of it, and tells nothing of what was freed since.
+        // Ignore a node that has stopped reporting: the full disk may have crashed it, and it cannot report freed
+        // space.
         let counts = |node: &Node| {
             !self.has(Feature::FullDiskExpiry) || self.condition_of(node.id).is_some()
         };

@@ -1,16 +1,16 @@
-//! A long task somebody may wait for: what was asked, how far it is, how it ended.
+//! Operations: long-running tasks that a client can wait for, with their progress and result.
 //!
 //! ```text
 //!  Queued ◀──▶ Running ──▶ Done
-//!    │ ▲         │  └────▶ Stuck      its cause needs a person: its deadline passed, its retries are used up
-//!    │ └─────────│─────────┘ │        retried or resumed by a person
+//!    │ ▲         │  └────▶ Stuck      needs a user: the deadline passed, or the retries are used up
+//!    │ └─────────│─────────┘ │        retried or resumed by a user
 //!    │           ▼           ▼
-//!    └─────▶ Unwinding ──▶ RolledBack abandoned by a person
+//!    └─────▶ Unwinding ──▶ RolledBack abandoned by a user
 //! ```
 //!
-//! It goes back to the queue when its host is not heard of any more: what cannot be worked on holds no
-//! worker. A migration that is to be undone when its guest has left already goes on: Unwinding ──▶ Running.
-//! Cancel is a request, not a state: it turns the VM's wish back to what it was.
+//! An operation returns to the queue and frees its worker when its host becomes unreachable. A migration that is being
+//! rolled back continues if its guest has already left the source: Unwinding ──▶ Running. Cancelling is a request, not
+//! a status: it restores the VM's previous desired state.
 
 mod class;
 mod command;
@@ -59,7 +59,7 @@ use crate::{
     vm::Desired,
 };
 
-/// How far an operation is.
+/// The status of an operation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[derive(strum::IntoStaticStr, strum::VariantArray)]
@@ -69,20 +69,20 @@ pub enum Status {
     Queued,
     /// A host works on it.
     Running,
-    /// It was cancelled or overtaken and is being undone.
+    /// It was cancelled or superseded and is being rolled back.
     Unwinding,
-    /// What was asked is so.
+    /// It succeeded.
     Done,
     /// It was undone.
     RolledBack,
-    /// It cannot go on by itself.
+    /// It cannot continue until a user acts.
     Stuck,
 }
 
 variants!(Status: as_str, ALL);
 
 impl Status {
-    /// Whether nothing follows.
+    /// Whether the operation has ended. A stuck one counts as ended, but can be retried.
     #[must_use]
     pub const fn is_final(self) -> bool {
         match self {
@@ -91,7 +91,7 @@ impl Status {
         }
     }
 
-    /// Whether `next` may follow: the diagram above, and no other way.
+    /// Whether the transition to `next` is allowed; see the module's diagram.
     #[must_use]
     pub const fn may_become(self, next: Status) -> bool {
         match (self, next) {
@@ -102,11 +102,11 @@ impl Status {
                 Status::Queued | Status::Unwinding | Status::Done | Status::Stuck,
             )
             | (Status::Running | Status::Unwinding | Status::Stuck, Status::RolledBack)
-            // A person has it tried again.
+            // A user retries or resumes it.
             | (Status::Stuck, Status::Queued | Status::Running)
-            // It came about later.
+            // Its goal was reached later.
             | (Status::Stuck, Status::Done)
-            // A guest that had left already when its migration was to be undone.
+            // A migration's guest had already left the source when the rollback began.
             | (Status::Unwinding, Status::Running | Status::Stuck) => true,
             _ => false,
         }
@@ -117,33 +117,33 @@ impl Status {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Operation {
-    /// Its identity.
+    /// Minted by the proposer.
     pub id: OperationId,
-    /// What was asked.
+    /// The requested action.
     pub kind: Kind,
-    /// Of what.
+    /// The object that it acts on.
     pub subject: Subject,
-    /// Whose workers it needs.
+    /// The class whose workers it uses.
     pub class: Class,
-    /// The call that asked for it, or the operation that it is a part of; see [`Operation::place_in_trace`].
+    /// The trace of the request that started it, or of its parent; see [`Operation::place_in_trace`].
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub trace: Option<Trace>,
-    /// The operation that it is a part of.
+    /// Its parent operation, if any.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub parent: Option<OperationId>,
-    /// How far it is.
+    /// Changes only as [`Status::may_become`] allows.
     pub status: Status,
-    /// What was wanted of the VM before; cancel restores it.
+    /// The VM's previous desired state, which a cancel restores.
     pub before: Option<Desired>,
-    /// The VM's reboot count that fulfils a reboot.
+    /// The reboot count that the instance must reach to complete a reboot.
     #[serde(default)]
     pub reboots: u32,
-    /// The count of changes of the VM's disks that fulfils one.
+    /// The change count that the instance must reach to complete a disk change.
     #[serde(default, skip_serializing_if = "crate::state::is_zero")]
     pub changes: u32,
-    /// Who asked.
+    /// The principal that requested it.
     pub author: Principal,
-    /// How it ended, or what holds it up.
+    /// Its result, or what is blocking it.
     #[serde(default)]
     pub message: String,
     /// Wall time of acceptance, Unix milliseconds.
@@ -156,13 +156,13 @@ pub struct Operation {
     /// Lease time at which it began to wait, milliseconds.
     #[serde(default)]
     pub accepted_ms: u64,
-    /// Whether only a worker is missing: a host that is heard of has the instance.
+    /// Whether it needs only a worker to run: the instance is on a reachable host.
     #[serde(default)]
     pub ready: bool,
     /// Whether the VM's machine is rented: then it needs no worker.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub rented: bool,
-    /// Failures so far; when they are used up it is stuck.
+    /// Failures so far. It becomes stuck when its retries are used up.
     #[serde(default)]
     pub failures: u32,
     /// The steps it has begun, and when, Unix milliseconds.
@@ -171,26 +171,26 @@ pub struct Operation {
     /// The entry that accepted it.
     #[serde(default)]
     pub accepted: Revision,
-    /// Of those that wait for the same, the one with the higher priority goes first.
+    /// Within a queue, higher priorities go first.
     #[serde(default)]
     pub priority: u8,
-    /// What only a migration knows.
+    /// Set only for migrations.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub migration: Option<Box<Migration>>,
-    /// How far the copying of a volume is.
+    /// The progress of a disk move.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub progress: Option<Progress>,
     /// The entry that changed it last.
     pub revision: Revision,
 }
 
-/// Of what an operation is. Names outlive what they name here.
+/// The object of an operation. It includes the name, since the operation may outlive the object.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Subject {
     /// A VM.
     Vm {
-        /// Which.
+        /// Its id.
         id: VmId,
         /// Its project.
         project: Name,
@@ -199,7 +199,7 @@ pub enum Subject {
     },
     /// A host.
     Host {
-        /// Which.
+        /// Its id.
         id: HostId,
         /// Its name.
         name: Name,
@@ -218,7 +218,7 @@ pub enum Subject {
     },
     /// A volume.
     Volume {
-        /// Which.
+        /// Its id.
         id: VolumeId,
         /// Its project.
         project: Name,
@@ -240,7 +240,7 @@ impl Subject {
 impl Resource for Operation {
     type Key = OperationId;
     const KIND: &'static str = "operation";
-    // It tells what was, also of a project that is gone.
+    // Operations are history, and outlive their project.
     const KEEPS_PROJECT: bool = false;
 
     fn key(&self) -> OperationId {
@@ -292,7 +292,7 @@ impl Resource for Operation {
 }
 
 impl Operation {
-    /// The VM that it is of.
+    /// Its subject, if that is a VM.
     #[must_use]
     pub const fn vm(&self) -> Option<VmId> {
         match &self.subject {
@@ -305,7 +305,7 @@ impl Operation {
         }
     }
 
-    /// The host that it is of.
+    /// Its subject, if that is a host.
     #[must_use]
     pub const fn host(&self) -> Option<HostId> {
         match &self.subject {
@@ -318,7 +318,7 @@ impl Operation {
         }
     }
 
-    /// Whether it only waits for its parts, and so needs no worker.
+    /// Whether it only waits for its children, and so needs no worker.
     #[must_use]
     pub const fn is_parent(&self) -> bool {
         self.kind.definition().is_parent || matches!(self.subject, Subject::Cluster)
@@ -331,7 +331,7 @@ impl State {
         self.indexes.operations_open.iter().filter_map(|(_, id)| self.operations.get(id))
     }
 
-    /// The parts of an operation that have not ended.
+    /// The unfinished children of an operation.
     pub fn unfinished_parts(&self, of: OperationId) -> impl Iterator<Item = &Arc<Operation>> {
         use newtype_uuid::GenericUuid;
         let from = (of, OperationId::from_untyped_uuid(uuid::Uuid::nil()));
@@ -342,9 +342,9 @@ impl State {
             .filter_map(|(_, id)| self.operations.get(id))
     }
 
-    /// The parts of an operation that did not get done, the newest first, of those that ended lately.
+    /// The children of an operation that ended recently without success, newest first.
     pub fn failed_parts(&self, of: OperationId) -> impl Iterator<Item = &Arc<Operation>> {
-        /// Nobody looks through all that has ended for a reason.
+        /// Bounds the search, which only serves to explain a failure.
         const LOOKED_AT: usize = 1_000;
         let ended = self.indexes.operations_ended.iter().rev().take(LOOKED_AT);
         let ended = ended.filter_map(|(_, id)| self.operations.get(id));
@@ -362,13 +362,13 @@ impl State {
             .filter_map(|(_, id)| self.operations.get(id))
     }
 
-    /// The operations that wait for an answer of a host's driver.
+    /// The probes that are waiting for a response from a host's driver.
     pub fn asked_of(&self, host: HostId) -> impl Iterator<Item = OperationId> {
         let asks = |row: &&Arc<Operation>| row.kind == Kind::Probe && row.status == Status::Running;
         self.unfinished_of(host).filter(asks).map(|row| row.id)
     }
 
-    /// The unfinished migration of `vm`, with what only it knows.
+    /// The unfinished migration of `vm`: the operation and its migration data.
     #[must_use]
     pub fn migration_of(&self, vm: VmId) -> Option<(&Arc<Operation>, &Migration)> {
         let operation = self.operations.get(&self.vms.get(&vm)?.operation?)?;

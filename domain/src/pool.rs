@@ -1,7 +1,7 @@
-//! Pools as the cluster sees them: who sees each, how full it is, and what is booked in it.
+//! Storage pools: which hosts see each, how full it is, and how much of it is allocated.
 //!
-//! Disks are thin: they take what was written to them, and may come to take all of their size. So more may be booked than
-//! there is, by a setting. What is booked is never taken back, whatever the setting or the pool becomes.
+//! Disks are thin-provisioned: they occupy only what was written, up to their size. So a setting allows overcommitting
+//! a pool. Allocations are never revoked, even if the setting or the pool shrinks.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -17,39 +17,39 @@ use crate::{
     vm::Vm,
 };
 
-/// Where something is booked.
+/// The pool that an allocation counts against.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Account {
-    /// In this pool.
+    /// A known pool.
     Of(PoolId),
-    /// In whichever pool of this name its first host has.
+    /// The pool with this name on the owner's first host, which is not known yet.
     Named(Name),
 }
 
-/// What is booked in pools, MiB.
+/// Allocated space by pool, MiB.
 pub(crate) type Booked = Sums<Account, u64>;
 
 /// A pool under one of its names.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Pool {
-    /// What hosts call it.
+    /// The name that hosts use for it.
     pub name: Name,
-    /// Its identity.
+    /// The same on all hosts, whatever name they use.
     pub id: PoolId,
     /// The hosts that see it under that name.
     pub hosts: BTreeSet<HostId>,
-    /// How full it is, once a host has told.
+    /// Its size and free space, once a host has reported them.
     pub room: Option<Room>,
-    /// What its disks may come to take, MiB.
+    /// The total size of its disks, MiB.
     pub booked_mib: u64,
-    /// The most that may be booked, MiB.
+    /// The most that can be allocated, MiB.
     pub bookable_mib: u64,
     /// Other pools that hosts have under the same name.
     pub namesakes: BTreeSet<PoolId>,
 }
 
 impl Vm {
-    /// What its disks may come to take of its pool, MiB.
+    /// The space that its disks allocate in its pool, MiB.
     #[must_use]
     pub fn pooled_mib(&self) -> u64 {
         if self.spec.pool.is_some() { self.size_mib() } else { 0 }
@@ -73,7 +73,7 @@ pub(crate) fn reindex<R: OwnsDisks>(booked: &mut Booked, old: Option<&R>, new: O
 }
 
 impl State {
-    /// Every pool that a host sees, by name; one with two names twice.
+    /// Every pool that a host sees, sorted by name. A pool with two names appears twice.
     #[must_use]
     pub fn pools(&self) -> Vec<Pool> {
         let mut seen: BTreeMap<Name, BTreeMap<PoolId, BTreeSet<HostId>>> = BTreeMap::new();
@@ -97,26 +97,26 @@ impl State {
         all
     }
 
-    /// What hosts call a pool; the first name, if it has several.
+    /// The name that hosts use for a pool; the first in order if it has several.
     #[must_use]
     pub fn name_of_pool(&self, id: PoolId) -> Option<&Name> {
         let pools = self.hosts.values().flat_map(|host| host.pools());
         pools.filter(|(_, there)| **there == id).map(|(name, _)| name).min()
     }
 
-    /// What is booked in a pool, and what may come to it since it has this name, MiB.
+    /// The space allocated in a pool, including allocations that only name it so far, MiB.
     fn booked_in(&self, id: PoolId, name: &Name) -> u64 {
         let booked = |account| self.indexes.pooled.of(&account);
         booked(Account::Of(id)) + booked(Account::Named(name.clone()))
     }
 
-    /// The most that may be booked where there is so much.
+    /// Applies the overcommit setting to `mib`.
     fn overcommitted(&self, mib: u64) -> u64 {
         mib.saturating_mul(self.setting(Key::PoolOvercommitPercent)) / 100
     }
 
-    /// How much more may be booked in a pool, MiB; none while nobody has told how full it is. What others have written
-    /// there is not free either.
+    /// How much more can be allocated in a pool, MiB; `None` until a host has reported its usage. The actual free space
+    /// also limits this, since other programs may write there.
     fn left_in_pool(&self, id: PoolId, name: &Name) -> Option<u64> {
         let room = self.room_in(id)?;
         let left = self.overcommitted(room.size_mib).saturating_sub(self.booked_in(id, name));
@@ -124,7 +124,7 @@ impl State {
     }
 }
 
-/// Refuses disks for which a pool has no room. Of several pools of that name one with room will do.
+/// Refuses disks that do not fit in the pool. If several pools have that name, one with enough space suffices.
 pub(crate) fn expect_room(
     state: &State,
     name: &Name,
@@ -152,7 +152,7 @@ pub(crate) fn expect_room(
     }
 }
 
-/// Refuses a VM that is to be like this if its pool has no room for what it needs more.
+/// Refuses a new or changed VM if its pool lacks the additional space.
 pub(crate) fn expect_room_for_vm(state: &State, vm: &Vm) -> Result<(), Rejected> {
     let Some(name) = &vm.spec.pool else { return Ok(()) };
     let old_mib = state.vms.get(&vm.id).map_or(0, |old| old.pooled_mib());

@@ -1,4 +1,4 @@
-//! Who asks, and what they may.
+//! Principals, roles, and the access that commands need.
 
 use serde::{Deserialize, Serialize};
 
@@ -7,20 +7,20 @@ use crate::{
     variants::variants,
 };
 
-/// The author of a command. Whether it still may is decided when the command is applied.
+/// The author of a command. It is authorized when the command is applied.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum Principal {
     /// A node of this cluster, on behalf of its actors.
     Node(NodeId),
     /// The holder of a credential.
     Credential(CredentialId),
-    /// Somebody who has nothing but a join token, which the command itself carries.
+    /// A machine that has only a join token, which the command itself carries.
     Joiner,
-    /// `novacron init`, before there is anybody else.
+    /// `novacron init`, before any other principal exists.
     Founder,
 }
 
-/// What a credential allows. Each role may all that the one before it may.
+/// The role of a credential. Each role includes the ones before it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[derive(strum::Display, strum::IntoStaticStr, strum::VariantArray)]
@@ -36,15 +36,15 @@ pub enum Role {
 
 variants!(Role: as_str, ALL);
 
-/// What a command needs of its author.
+/// The authorization that a command requires.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Access {
     /// A credential of at least this role.
     Role(Role),
     /// Any node of the cluster: observations and time.
     Node,
-    /// A join token, which the noun's own rule checks.
+    /// A join token, which the command's handler checks.
     Token,
-    /// Only the founding entry.
+    /// Only the entry that creates the cluster.
     Founding,
 }

@@ -1,4 +1,4 @@
-//! A project: a space of names, with people, a quota and a network of its own.
+//! Projects: namespaces with their own members, quota and network.
 
 mod command;
 mod decide;
@@ -33,18 +33,18 @@ use crate::{
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Project {
-    /// Its name and identity.
+    /// Also its key.
     pub name: Name,
     /// The most that it may use.
     #[serde(default, skip_serializing_if = "Quota::is_unlimited")]
     pub quota: Quota,
-    /// What of the hosts its people may name.
+    /// The bridges, pools, host labels and providers that its members may use.
     #[serde(default, skip_serializing_if = "Offers::is_empty")]
     pub offers: Offers,
     /// Whether its VMs have a `nat` network of their own on each host, which no other project reaches.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub isolated: bool,
-    /// The entry that made it. What is older belonged to another project of its name. Known since protocol 5.
+    /// The entry that created it. Anything older belonged to an earlier project with the same name. Since protocol 5.
     #[serde(default, skip_serializing_if = "is_unknown")]
     pub made: Revision,
     /// The entry that changed it last.
@@ -56,7 +56,7 @@ fn is_unknown(made: &Revision) -> bool {
 }
 
 impl Project {
-    /// One without limits.
+    /// Creates a project without a quota.
     #[must_use]
     pub(crate) fn new(name: Name, isolated: bool) -> Project {
         let (quota, offers) = (Quota::default(), Offers::default());
@@ -64,8 +64,9 @@ impl Project {
         Project { name, quota, offers, isolated, made, revision }
     }
 
-    /// Whether it may have credentials of its own: whoever has one gets into its VMs, and from there no further. The
-    /// default project shares its network with all that are not isolated.
+    /// Whether it may have its own credentials. A credential gives access to the project's VMs, so these must not reach
+    /// other projects. The default project is allowed too; it shares its network with all projects that are not
+    /// isolated.
     fn may_have_credentials(&self) -> bool {
         self.isolated || self.name == Name::default_project()
     }
@@ -74,7 +75,7 @@ impl Project {
 impl Resource for Project {
     type Key = Name;
     const KIND: &'static str = "project";
-    // It is what is deleted.
+    // A project's own row does not block its deletion.
     const KEEPS_PROJECT: bool = false;
 
     fn key(&self) -> Name {
@@ -95,7 +96,7 @@ fn existing<'a>(state: &'a State, name: &Name) -> Result<&'a Arc<Project>, Rejec
     state.projects.get(name).ok_or_else(|| Rejected::not_found(Project::KIND, name))
 }
 
-/// Makes a project, if there is room for it.
+/// Creates a project, unless the limit is reached.
 pub(crate) fn make(draft: &mut Draft, name: Name) -> Result<(), Rejected> {
     let state = draft.state();
     draft.room_for("projects", state.projects.len(), limit::PROJECTS_MAX)?;

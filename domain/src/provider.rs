@@ -1,7 +1,7 @@
-//! A provider: an account at a cloud, in whose zones machines are rented. Each zone is a [`Host`].
+//! Providers: cloud accounts in whose zones machines are rented. Each zone is a [`Host`].
 //!
-//! After a recovery or a restore two clusters may have the same machines in their rows, and no cloud refuses a stale
-//! fence. So a provider is on hold until a person has confirmed that the other cluster is gone.
+//! After a recovery or a restore, two clusters may have the same machines in their rows, and no cloud refuses a stale
+//! fence. So a provider is on hold until an admin has confirmed that the other cluster no longer exists.
 
 mod command;
 mod currency;
@@ -32,42 +32,43 @@ use crate::{
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Provider {
-    /// Its identity.
+    /// Minted by the proposer.
     pub id: ProviderId,
     /// Its name, unique in the cluster.
     pub name: Name,
-    /// What kind of cloud it is, such as `aws`.
+    /// The kind of cloud, such as `aws`.
     pub kind: Name,
-    /// Where its API is; empty for the vendor's own.
+    /// The URL of its API; empty for the vendor's default.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub endpoint: String,
     /// The account, as the cloud names it. No two providers have the same regions of one account.
     pub account: String,
-    /// What the cloud knows us by.
+    /// The credentials for the cloud's API.
     pub credentials: Sealed,
-    /// When a person entered them, Unix milliseconds.
+    /// When an admin entered them, Unix milliseconds.
     pub credentials_wall_ms: u64,
     /// The most that may be rented at one time.
     pub limit: Spend,
-    /// What our images are called there, by region.
+    /// The provider's names for the cluster's images, by region.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub images: BTreeMap<String, BTreeMap<ImageId, String>>,
-    /// What its machines cost us, where that is not the list price.
+    /// Overrides of its list prices.
     #[serde(default, skip_serializing_if = "Prices::are_none")]
     pub prices: Prices,
-    /// The epoch in which a person added or confirmed it. In a later one it is on hold.
+    /// The epoch in which an admin added or confirmed it. In a later epoch it is on hold.
     pub epoch: u16,
     /// Why the cloud refuses the credentials, while it does.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub refusal: Option<String>,
-    /// The entry in which a person created or updated it last. That accepts the prices of its cloud, however they have changed.
+    /// The entry in which an admin last created or updated it. Doing so accepts the cloud's prices, however much they
+    /// changed.
     pub updated: Revision,
     /// The entry that changed it last.
     pub revision: Revision,
 }
 
 impl Provider {
-    /// What an image is called in a region. Other clusters and the simulator know it by its own name.
+    /// The provider's name for an image in a region. Other clusters and the simulator default to the image's own name.
     #[must_use]
     pub fn image_in(&self, region: &str, image: &Image) -> Option<String> {
         let mapped = self.images.get(region).and_then(|images| images.get(&image.id));
@@ -75,7 +76,8 @@ impl Provider {
         mapped.cloned().or_else(|| same.then(|| image.name.to_string()))
     }
 
-    /// Whether nothing may be done at the cloud until a person has confirmed that no other cluster uses the account.
+    /// Whether it is on hold: nothing may be done at the cloud until an admin confirms that no other cluster uses the
+    /// account.
     #[must_use]
     pub fn is_on_hold(&self, state: &State) -> bool {
         self.epoch != state.epoch
@@ -170,7 +172,7 @@ impl State {
     }
 }
 
-/// There is a new data key, with which the credentials are sealed.
+/// Replaces the credentials with ones sealed under a new data key.
 pub(crate) fn reseal(draft: &mut Draft, sealed: BTreeMap<ProviderId, Sealed>) {
     for (id, credentials) in sealed {
         if let Some(provider) = draft.state().providers.get(&id) {
@@ -180,7 +182,7 @@ pub(crate) fn reseal(draft: &mut Draft, sealed: BTreeMap<ProviderId, Sealed>) {
     }
 }
 
-/// An image is gone: what it was called at providers is forgotten.
+/// Removes a deleted image from the providers' image mappings.
 pub(crate) fn forget_image(draft: &mut Draft, image: ImageId) {
     let knows = |provider: &&Arc<Provider>| {
         provider.images.values().any(|images| images.contains_key(&image))

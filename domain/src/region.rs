@@ -1,4 +1,4 @@
-//! What can be rented in a region of a provider, and for how much.
+//! The machine types that a provider offers in a region, and their prices.
 
 use serde::{Deserialize, Serialize};
 
@@ -27,8 +27,8 @@ pub struct Region {
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Offer {
-    /// Its list price, millionths of a US dollar; 0 when that is not known. What we pay is said by
-    /// [`Prices::of`](crate::provider::Prices::of).
+    /// Its list price per hour, millionths of a US dollar; 0 if unknown. [`Prices::of`](crate::provider::Prices::of)
+    /// gives the actual price.
     pub price_micros_per_hour: u64,
     /// The provider's name for it: `m7i.large`.
     pub machine: String,
@@ -42,7 +42,7 @@ pub struct Offer {
     /// Whether its CPUs are ARM and not x86-64.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub arm: bool,
-    /// The list price of a spot machine, which the provider can take back; 0 when it has none of this type.
+    /// The list price of a spot machine, which the provider can preempt; 0 if this type has no spot offer.
     #[serde(default, skip_serializing_if = "crate::state::is_zero")]
     pub spot_price_micros_per_hour: u64,
     /// The disk that comes with it, MiB. 0: it has none, or disks are independent of types. Since protocol 6.

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{Revision, limit, name::Name};
 
-/// What kind of refusal it is; the API turns it into a status code.
+/// The kind of a refusal. The API maps it to a status code.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Category {
     /// The request is not valid, whatever the state.
@@ -15,7 +15,7 @@ pub enum Category {
     NotFound,
     /// The object already exists.
     Exists,
-    /// Somebody else has changed it in the meantime.
+    /// Another caller changed the object in the meantime.
     Conflict,
     /// The current state does not allow it.
     Precondition,
@@ -23,7 +23,7 @@ pub enum Category {
     Exhausted,
     /// The caller is not allowed to.
     Denied,
-    /// A fault of this program.
+    /// A bug in this program.
     Bug,
 }
 
@@ -43,7 +43,7 @@ macro_rules! reasons {
                 match self { $(Reason::$variant => $code,)+ }
             }
 
-            /// What kind of refusal it is.
+            /// The category, which decides the status code.
             #[must_use]
             pub const fn category(self) -> Category {
                 match self { $(Reason::$variant => Category::$category,)+ }
@@ -234,17 +234,17 @@ impl Violation {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 #[error("{message}")]
 pub struct Rejected {
-    /// Why.
+    /// The stable reason that clients match on.
     pub reason: Reason,
-    /// The sentence for people: what is wrong with which thing, and what to do.
+    /// The message for users: what is wrong with which object, and what to do.
     pub message: String,
-    /// All problems at once, when fields are to blame.
+    /// The invalid fields, if any, all at once.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub violations: Vec<Violation>,
 }
 
 impl Rejected {
-    /// A refusal for `reason`, with a sentence about the case at hand.
+    /// Creates a refusal with a message about this specific case.
     #[must_use]
     pub fn new(reason: Reason, message: impl Into<String>) -> Rejected {
         Rejected { reason, message: message.into(), violations: Vec::new() }

@@ -1,8 +1,8 @@
-//! Renting: which machine a VM gets in a zone, and what may be spent.
+//! Renting: which machine a VM gets in a zone, and the spending limits.
 //!
-//! Nothing is rented that nobody allowed. A VM names its highest price, a project what it may spend at a provider, and
-//! the provider what all may. The entry that places a VM in a zone chooses the machine and checks all three, so that any
-//! node can rent it from then on, and two entries cannot both take what is left.
+//! Renting is opt-in at three levels: the VM's price cap, the project's allowance at the provider, and the provider's
+//! overall limit. The log entry that places a VM in a zone chooses the machine and checks all three. So any node can
+//! rent the machine afterwards, and two entries cannot both spend the remaining budget.
 
 mod choice;
 mod record;
@@ -21,23 +21,23 @@ use crate::{
     table::Amount,
 };
 
-/// What a VM allows to be rented for it when machines of our own are full.
+/// What may be rented for a VM when the cluster's own hosts are full.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Rent {
     /// The most that its machine may cost, millionths of the cluster's currency.
     pub price_max_micros_per_hour: u64,
-    /// The one provider to rent from.
+    /// Restricts renting to this provider.
     pub provider: Option<Name>,
-    /// The one region, as the provider names it.
+    /// Restricts renting to this region, as the provider names it.
     pub region: Option<String>,
-    /// The one zone, as the provider names it.
+    /// Restricts renting to this zone, as the provider names it.
     pub zone: Option<String>,
-    /// The one machine type, as the provider names it.
+    /// Restricts renting to this machine type, as the provider names it.
     pub machine: Option<String>,
     /// Whether its CPUs may be shared with other customers: cheaper, and slow under steady load.
     pub shared: bool,
-    /// Whether it is a spot machine: cheaper, and the provider can take it back at any time.
+    /// Whether it is a spot machine: cheaper, but the provider can preempt it at any time.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub spot: bool,
 }
@@ -50,35 +50,35 @@ pub struct Rental {
     pub provider: ProviderId,
     /// The project that it is for.
     pub project: Name,
-    /// With the VM's id this is the key under which the machine is rented, once: see [`Rental::key`].
+    /// Together with the VM's id, the idempotency key under which the machine is rented; see [`Rental::key`].
     pub since: Fence,
     /// Its type, as the provider names it.
     pub machine: String,
-    /// What the image is called there.
+    /// The provider's name for the image.
     pub image: String,
     /// Its virtual CPUs.
     pub vcpus: u32,
-    /// What it costs, millionths of the cluster's currency. For a spot machine it is the price at which it was rented.
+    /// Its price, millionths of the cluster's currency. For a spot machine it is the price at which it was rented.
     pub price_micros_per_hour: u64,
-    /// The terms of a spot machine; none for one that the provider cannot take back.
+    /// The terms of a spot machine; `None` for an ordinary one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub spot: Option<Spot>,
-    /// What the machine takes that the VM still has, if it gets this one with its next start.
+    /// The cost of the VM's current machine, if it changes to this one at its next start.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub until_start: Option<Spend>,
 }
 
-/// On what terms a spot machine is rented.
+/// The terms on which a spot machine is rented.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Spot {
-    /// What the same machine costs if the provider cannot take it back, millionths of the cluster's currency.
+    /// The price of an ordinary machine of the same type, millionths of the cluster's currency.
     pub ordinary_micros_per_hour: u64,
     /// The provider may charge at most this, millionths of a US dollar: the price can rise while the machine is rented.
     pub dollar_max_micros_per_hour: u64,
 }
 
-/// Machines that are rented together cost so much. As a limit: the most that may be rented at one time.
+/// The total vCPUs and hourly price of a set of rented machines, or a limit on them.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Spend {
@@ -88,7 +88,7 @@ pub struct Spend {
     pub price_micros_per_hour: u64,
 }
 
-/// What a project may spend at a provider.
+/// A project's spending limits at a provider.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Allowance {
@@ -119,13 +119,14 @@ impl Amount for Spend {
 }
 
 impl Rental {
-    /// What the provider is out of if it refuses this machine. It may have an ordinary one and no spot machine of a type.
+    /// The name under which a shortage of this machine is recorded. Spot and ordinary machines of a type run out
+    /// separately.
     #[must_use]
     pub fn offered_as(&self) -> String {
         offered_as(&self.machine, self.spot.is_some())
     }
 
-    /// What it takes of what may be spent: the most that it does before and after the next start.
+    /// The amount that counts against spending limits: the greater of its cost before and after the next start.
     #[must_use]
     pub fn spend(&self) -> Spend {
         let (own, now) = (self.own(), self.now());
@@ -139,18 +140,18 @@ impl Rental {
         Spend { vcpus: self.vcpus, price_micros_per_hour: self.price_micros_per_hour }
     }
 
-    /// What the machine takes that the VM has until its next start.
+    /// The cost of the machine that the VM has until its next start.
     fn now(&self) -> Spend {
         self.until_start.unwrap_or_else(|| self.own())
     }
 
-    /// The same, for a VM that has the machine of `old` until its next start.
+    /// Returns this rental for a VM that keeps the machine of `old` until its next start.
     pub(crate) fn instead_of(self, old: &Rental) -> Rental {
         let until_start = Some(old.now()).filter(|now| *now != self.own());
         Rental { until_start, ..self }
     }
 
-    /// The same, now that the VM has started with it.
+    /// Clears the old machine's cost once the VM has started on the new one.
     pub(crate) fn started(rental: Arc<Rental>) -> Arc<Rental> {
         match rental.until_start {
             Some(_) => Arc::new(Rental { until_start: None, ..Rental::clone(&rental) }),
@@ -160,8 +161,8 @@ impl Rental {
 }
 
 impl State {
-    /// Whether a VM has the machine that was rented for it in this entry. In which zone does not matter: a cloud's operator
-    /// may move machines.
+    /// Whether a VM still has the machine that was rented for it in the entry `since`. The zone is ignored, since a
+    /// cloud's operator may move machines.
     #[must_use]
     pub fn has_machine(&self, vm: VmId, since: Fence) -> bool {
         let instances = [self.instance_of(vm), self.spare_of(vm)].into_iter().flatten();
@@ -169,13 +170,13 @@ impl State {
         rentals.any(|rental| rental.since == since)
     }
 
-    /// What is rented from a provider for one project.
+    /// The total rented from a provider by one project.
     #[must_use]
     pub fn rented_for(&self, provider: ProviderId, project: &Name) -> Spend {
         self.indexes.rented.of(&(provider, project.clone()))
     }
 
-    /// What is rented from a provider in all.
+    /// The total rented from a provider by all projects.
     #[must_use]
     pub fn rented_from(&self, provider: ProviderId) -> Spend {
         let from = (provider, Name::first());
@@ -188,13 +189,13 @@ fn offered_as(machine: &str, spot: bool) -> String {
     if spot { format!("{machine} (spot)") } else { machine.to_owned() }
 }
 
-/// A price for people: `0.0416/h`.
+/// Formats an hourly price: `0.0416/h`.
 #[must_use]
 pub fn per_hour(micros: u64) -> String {
     format!("{}/h", amount(micros))
 }
 
-/// An amount for people: `0.0416`.
+/// Formats an amount: `0.0416`.
 #[must_use]
 pub fn amount(micros: u64) -> String {
     let (whole, rest) = (micros / 1_000_000, format!("{:06}", micros % 1_000_000));

@@ -1,5 +1,5 @@
-//! Remembered requests: the same request gives the same answer, and an id too old to be judged is
-//! refused, never executed.
+//! Request deduplication. A retry gets the first response. A request that is too old to check is refused, never
+//! executed.
 
 use std::sync::Arc;
 
@@ -15,14 +15,14 @@ use crate::{
     rejected::{Reason, Rejected},
 };
 
-/// An accepted request and its answer. Refusals are not remembered: they changed nothing, so a
-/// retry may be judged afresh.
+/// An accepted request and its response. Refusals are not recorded: they changed nothing, so a retry is evaluated
+/// again.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Remembered {
-    /// Who asked.
+    /// The caller. Request ids are unique per principal.
     pub principal: Principal,
-    /// Under which key.
+    /// The caller's idempotency key.
     pub id: RequestId,
     /// The digest of the client's message.
     pub digest: Digest,
@@ -30,7 +30,7 @@ pub struct Remembered {
     pub index: u64,
     /// Lease time of the entry, milliseconds.
     pub at_ms: u64,
-    /// The answer.
+    /// The response, which a retry gets too.
     pub outcome: Outcome,
 }
 
@@ -43,15 +43,15 @@ fn key_of(request: &Remembered) -> RequestKey {
 /// The window of remembered requests.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Requests {
-    /// By the entry, which comes last: who writes here copies what was written lately. Keys come anywhere among all of
-    /// them, and what is copied there is plain bytes.
+    /// Keyed by log index, so an insert copies only the newest nodes of this persistent map. Inserts into `by_key` land
+    /// anywhere, so that map holds only plain data, which is cheap to copy.
     by_index: OrdMap<u64, Arc<Remembered>>,
     by_key: OrdMap<RequestKey, u64>,
     floor: u64,
 }
 
 impl Requests {
-    /// The index of the newest entry whose request is forgotten.
+    /// The index of the newest entry whose request was evicted.
     #[must_use]
     pub fn floor(&self) -> u64 {
         self.floor
@@ -73,7 +73,7 @@ impl Requests {
         self.by_index.get(self.by_key.get(key)?).map(Arc::as_ref)
     }
 
-    /// Those of entries after `index`, oldest first.
+    /// The requests of entries after `index`, oldest first.
     pub fn since(&self, index: u64) -> impl Iterator<Item = Remembered> + Send + '_ {
         self.by_index.range(index + 1..).map(|(_, request)| Remembered::clone(request))
     }
@@ -87,7 +87,7 @@ impl Requests {
         self.by_index.insert(request.index, Arc::new(request));
     }
 
-    /// Forgets what is past the window; a few at a time, since each entry adds at most one.
+    /// Evicts requests that are outside the window, a few at a time, since each entry adds at most one.
     pub(crate) fn evict(&mut self, now_ms: u64) {
         for _ in 0..8 {
             let Some((_, oldest)) = self.by_index.get_min() else { return };
@@ -104,11 +104,11 @@ impl Requests {
 }
 
 impl State {
-    /// The answer this request was given before, if it was.
+    /// The earlier response to this request, if any.
     ///
     /// # Errors
-    /// [`Reason::RequestIdReused`] when the key was used for another message, and
-    /// [`Reason::RequestTooOld`] when it may have been executed and forgotten.
+    /// [`Reason::RequestIdReused`] if the id was used for another message, and [`Reason::RequestTooOld`] if the request
+    /// may have been executed and evicted.
     pub fn answered(
         &self,
         principal: &Principal,

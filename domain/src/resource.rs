@@ -104,7 +104,7 @@ macro_rules! resources {
                 tables.into_iter().flatten()
             }
 
-            /// Why `project` cannot be deleted, while something is left in it.
+            /// Why `project` cannot be deleted, if it still has rows.
             pub(crate) fn left_in(&self, project: &Name) -> Option<String> {
                 None$(.or_else(|| left_of::<$row>(self, project)))+
             }
@@ -176,7 +176,7 @@ resources! {
 
 // `since` is the first protocol that has any of the commands. A handler changes other rows by a `Consequence`.
 commands! {
-    // The founding writes the first rows.
+    // Creating the cluster writes the first rows.
     Cluster(cluster::ClusterCommand) since 4 writes [
         project::Project, node::Node, credential::Credential, token::JoinToken, alert::Rule
     ],

@@ -30,13 +30,13 @@ impl Revision {
         Revision(u64::from(epoch) << INDEX_BITS | index)
     }
 
-    /// The integer that travels and that outside resources compare.
+    /// The integer that the API sends and that external resources compare.
     #[must_use]
     pub const fn as_u64(self) -> u64 {
         self.0
     }
 
-    /// Reads what [`Revision::as_u64`] gave.
+    /// The inverse of [`Revision::as_u64`].
     #[must_use]
     pub const fn from_u64(packed: u64) -> Revision {
         Revision(packed)
@@ -66,7 +66,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_later_epoch_is_later_whatever_the_index() {
+    fn later_epoch_sorts_after_any_index() {
         let old = Revision::new(1, 1 << 47);
         let new = Revision::new(2, 1);
         assert!(old < new);

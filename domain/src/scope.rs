@@ -1,5 +1,5 @@
-//! Where a role is held: in the whole cluster, or in one project. Who has one in a project only does nothing elsewhere,
-//! and cannot tell whether there is an elsewhere.
+//! The scope of a role: the whole cluster, or one project. A caller with a project role cannot act outside that
+//! project, or learn whether other projects and their objects exist.
 
 use serde::{Deserialize, Serialize};
 
@@ -15,7 +15,7 @@ use crate::{
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Scope {
-    /// In every project, and for what belongs to none.
+    /// In every project, and for objects outside projects.
     #[default]
     Cluster,
     /// In one project.
@@ -32,7 +32,7 @@ impl Scope {
         }
     }
 
-    /// Whether a role held here counts in `project`.
+    /// Whether a role with this scope applies in `project`.
     #[must_use]
     pub fn covers(&self, project: &Name) -> bool {
         match self {
@@ -41,7 +41,7 @@ impl Scope {
         }
     }
 
-    /// The one project, if it is one.
+    /// The project, if the scope is a single one.
     #[must_use]
     pub const fn project(&self) -> Option<&Name> {
         match self {
@@ -51,31 +51,31 @@ impl Scope {
     }
 }
 
-/// What a principal may do, and where.
+/// A principal's role and its scope.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Rights {
-    /// What.
+    /// The allowed actions.
     pub role: Role,
-    /// Where.
+    /// Where the role applies.
     pub scope: Scope,
 }
 
-/// What a command is about. It is told by the row of its object and never by the request.
+/// The target of a command, for authorization. An existing object's project comes from its row, never from the request.
 #[derive(Clone, Debug)]
 pub(crate) enum About {
-    /// The cluster, or what belongs to no project and is known to all.
+    /// The cluster, or an object outside projects whose existence is no secret.
     Cluster,
-    /// An object that is known in its project only.
+    /// An object that is visible only in its project.
     Object {
-        /// Whose it is; none if there is none, or if it is the cluster's.
+        /// Its project; `None` if the object is missing or belongs to the cluster.
         project: Option<Name>,
-        /// What is said when there is none.
+        /// The refusal for a missing object, also given for one in another project.
         missing: Rejected,
     },
 }
 
 impl About {
-    /// A project, or what is to be made in it.
+    /// A project, or an object to be created in it.
     pub(crate) fn project(name: &Name) -> About {
         About::object(Project::KIND, name, Some(name))
     }
@@ -87,7 +87,7 @@ impl About {
 }
 
 impl Rights {
-    /// Refuses what they do not allow.
+    /// Refuses a command that needs a higher role, or whose target is outside the scope.
     pub(crate) fn check(
         &self,
         needed: Role,

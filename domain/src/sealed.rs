@@ -1,4 +1,4 @@
-//! A secret as the state holds it: sealed. The state, its log and its backups never have the text.
+//! Sealed (encrypted) secrets. The state, the log and backups never hold the plaintext.
 
 use serde::{Deserialize, Serialize};
 
@@ -13,13 +13,13 @@ use crate::{
 pub struct Sealed {
     /// The version of the key that it is sealed with.
     pub key: u32,
-    /// The nonce, then the text with its tag.
+    /// The nonce, then the ciphertext with its tag.
     #[serde(with = "serde_bytes")]
     pub bytes: Vec<u8>,
 }
 
 impl Sealed {
-    /// Refuses what was sealed while the data key was being replaced: nobody could open it.
+    /// Refuses a secret sealed with a data key that has since been replaced: no node could open it.
     pub(crate) fn check(&self, state: &State) -> Result<(), Rejected> {
         if state.data_key().is_none_or(|key| key.version == self.key) {
             return Ok(());

@@ -1,4 +1,4 @@
-//! A session: a credential as a browser uses it, by a secret of its own. Only the hash of that is kept.
+//! Browser sessions. A session acts for a credential, but has its own secret, of which only the hash is stored.
 
 use std::sync::Arc;
 
@@ -16,7 +16,7 @@ use crate::{
     table::{Resource, RowId},
 };
 
-/// What a session is known by: whose it is, and SHA-256 of its secret.
+/// The key of a session: its credential, and the SHA-256 of its secret.
 pub type SessionKey = (CredentialId, Digest);
 
 /// A session. It allows what its credential does, and ends with it.
@@ -25,7 +25,7 @@ pub type SessionKey = (CredentialId, Digest);
 pub struct Session {
     /// See [`SessionKey`].
     pub key: SessionKey,
-    /// Whether it is a code: it allows nothing but to open a session, once. A command line hands it to a browser.
+    /// Whether it is a one-time code, which can only open a session. The CLI passes such a code to a browser.
     pub is_code: bool,
     /// When it was opened, Unix milliseconds.
     pub opened_wall_ms: u64,
@@ -36,18 +36,19 @@ pub struct Session {
 }
 
 impl Session {
-    /// Whether it is to be noted that it is used at this wall time. Not every request becomes an entry of the log.
+    /// Whether a use at this wall time should renew it. Renewals are spaced out so that not every request writes to the
+    /// log.
     #[must_use]
     pub const fn is_due(&self, wall_ms: u64) -> bool {
         self.ends_wall_ms < wall_ms + SESSION_IDLE_MS - SESSION_STEP_MS
     }
 }
 
-/// What may be asked of sessions, by the credential that they are of. All of it is known since protocol 5.
+/// A command about a session. Only the session's own credential may send it. Since protocol 5.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub enum SessionCommand {
-    /// Make a code.
+    /// Create a one-time code.
     Invite {
         /// The code.
         session: SessionKey,
@@ -56,10 +57,10 @@ pub enum SessionCommand {
     Open {
         /// The new session.
         session: SessionKey,
-        /// SHA-256 of the code that was shown instead of the credential. It is of no use afterwards.
+        /// SHA-256 of the code that was presented instead of the credential. This consumes the code.
         code: Option<Digest>,
     },
-    /// Go on with it, since it is used.
+    /// Extend it, because it is in use.
     Renew {
         /// The session.
         session: SessionKey,
@@ -101,7 +102,7 @@ impl Resource for Session {
     fn name(&self) -> &str {
         ""
     }
-    /// Its credential says it.
+    /// A session's project is that of its credential.
     fn project(&self) -> Option<&Name> {
         None
     }
@@ -111,7 +112,7 @@ impl Resource for Session {
 }
 
 impl State {
-    /// A session that has not ended, or a code that was not used, at this wall time.
+    /// Finds an unexpired session, or an unused code if `is_code`, at this wall time.
     #[must_use]
     pub fn session(&self, key: &SessionKey, is_code: bool, wall_ms: u64) -> Option<&Arc<Session>> {
         let found = self.sessions.get(key);
@@ -168,7 +169,7 @@ impl ResourceCommand for SessionCommand {
     }
 }
 
-/// A code that opens nothing.
+/// The refusal for a code that is unknown, used or expired.
 #[must_use]
 pub fn unknown_code() -> Rejected {
     let message = "the code was used already, or is too old; `novacron dashboard` makes a new one";
@@ -183,7 +184,7 @@ fn begin(draft: &mut Draft, key: SessionKey, is_code: bool) {
         rows.map(|(key, row)| (row.ends_wall_ms, *key)).collect::<Vec<_>>()
     };
     let own = of_credential(draft.state());
-    // Whoever signs in is not kept out by sessions that nobody uses any more.
+    // At the limit, evict the session that expires first, so that idle sessions cannot block a sign-in.
     if own.len() >= SESSIONS_OF_CREDENTIAL_MAX
         && let Some((_, oldest)) = own.into_iter().min()
     {
@@ -195,7 +196,7 @@ fn begin(draft: &mut Draft, key: SessionKey, is_code: bool) {
     draft.put(Session { key, is_code, opened_wall_ms, ends_wall_ms, revision: Revision::ZERO });
 }
 
-/// Forgets sessions that have ended, by themselves or with their credentials.
+/// Deletes sessions that have expired, or whose credential is no longer valid.
 fn sweep(draft: &mut Draft) {
     let (state, wall_ms) = (draft.state(), draft.wall_ms());
     let is_valid = |(credential, _): &SessionKey| {

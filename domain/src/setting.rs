@@ -10,18 +10,18 @@ use crate::{
     table::{Resource, RowId},
 };
 
-/// What a setting is: its name, bounds, default and meaning.
+/// The name, bounds, default and meaning of a setting.
 #[derive(Clone, Copy, Debug)]
 pub struct Definition {
     /// The key.
     pub key: Key,
     /// The name in the API and the CLI; its last word is the unit.
     pub name: &'static str,
-    /// Least value.
+    /// Minimum value.
     pub min: u64,
-    /// Greatest value.
+    /// Maximum value.
     pub max: u64,
-    /// Its value until somebody changes it.
+    /// Its value until an admin changes it.
     pub default: u64,
     /// What it does, and when a new value applies if that is not at once.
     pub meaning: &'static str,
@@ -39,7 +39,7 @@ macro_rules! settings {
         },)+];
 
         impl Key {
-            /// What the setting is.
+            /// The setting's name, bounds, default and meaning.
             #[must_use]
             pub const fn definition(self) -> &'static Definition {
                 match self { $(Key::$key => &DEFINITIONS[Key::$key as usize],)+ }

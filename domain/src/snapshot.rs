@@ -1,7 +1,7 @@
-//! A snapshot: all disks of a VM as they were at one moment, to go back to, or to make other VMs from.
+//! Snapshots: all disks of a VM at one moment, for rollbacks and clones.
 //!
-//! It is the beginning of a [`Layer`]: what lies below that is kept. A way back begins another layer on what is kept, and
-//! what it replaces stays for a day as a snapshot of its own.
+//! Taking a snapshot starts a new [`Layer`] and preserves the layers below it. A rollback starts another layer on top
+//! of the preserved ones. The data that it replaces is kept for a day as a separate snapshot.
 
 mod command;
 mod decide;
@@ -24,7 +24,7 @@ use crate::{
     vm::VmSpec,
 };
 
-/// Names a snapshot: its VM and its name there.
+/// The key of a snapshot: its VM and its name.
 pub type SnapshotKey = (VmId, Name);
 
 /// A snapshot.
@@ -39,22 +39,23 @@ pub struct Snapshot {
     pub name: Name,
     /// The layer that begins with it.
     pub layer: Layer,
-    /// The change of the VM's disks with which it is taken.
+    /// The number of the VM's disk change that takes it.
     pub change: u32,
     /// Whether it was taken.
     pub taken: bool,
     /// Whether the guest's file systems were frozen at that moment.
     pub frozen: bool,
-    /// Whether it is taken only so.
+    /// Whether it may be taken only with frozen file systems.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub must_freeze: bool,
-    /// What the VM was to be like.
+    /// The VM's spec at that time.
     pub spec: Arc<VmSpec>,
-    /// The volumes that it has beside the disks in `spec`, with their names, which outlast them here. Each keeps `layer`
-    /// for as long as this row exists, whichever VM has the volume. Empty before protocol 6.
+    /// The volumes that it covers besides the disks in `spec`. Their names are stored here, since a volume may be
+    /// deleted. Each keeps `layer` for as long as this row exists, whichever VM has the volume. Empty before protocol
+    /// 6.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub volumes: Vec<(VolumeId, Name)>,
-    /// Lease time at which it is deleted, milliseconds; 0 for never. It counts once the snapshot is taken.
+    /// Lease time at which it is deleted, milliseconds; 0 for never. Applies only once the snapshot is taken.
     #[serde(default, skip_serializing_if = "crate::state::is_zero")]
     pub until_ms: u64,
     /// Wall time at which it was asked for, Unix milliseconds.
@@ -66,7 +67,7 @@ pub struct Snapshot {
 impl Resource for Snapshot {
     type Key = SnapshotKey;
     const KIND: &'static str = "snapshot";
-    // Its VM does.
+    // Its VM already blocks the project's deletion.
     const KEEPS_PROJECT: bool = false;
 
     fn key(&self) -> SnapshotKey {

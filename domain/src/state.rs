@@ -30,9 +30,9 @@ use crate::{
 /// The whole cluster. It derefs to its [`Tables`]. Persistent maps make a clone cost about a microsecond.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct State {
-    /// Raised by a recovery that gives up on a majority.
+    /// Raised by each recovery or restore that continues with one node.
     pub epoch: u16,
-    /// The newest log entry in it.
+    /// The index of the last applied log entry.
     pub index: u64,
     /// Lease time, milliseconds.
     pub now_ms: u64,
@@ -42,28 +42,28 @@ pub struct State {
     pub mark: Mark,
     /// The protocol version that is in force.
     pub protocol_version: u32,
-    /// The entry since which it is.
+    /// The index of the entry that put this version in force.
     pub protocol_since: u64,
-    /// Who the cluster is, once it is founded.
+    /// The cluster's identity, once it is created.
     pub cluster: Option<Cluster>,
 
-    /// Leases of hosts; see [`crate::host::Lease`] for why they are no rows.
+    /// Leases of hosts; see [`crate::host::Lease`] for why they are not rows.
     pub leases: OrdMap<HostId, Lease>,
-    /// Workers that have grown. They are no rows either: they come and go with every wave.
+    /// The classes whose workers have grown. Not rows either, since they change with every burst of operations.
     pub grown: OrdMap<Class, Grown>,
-    /// What nodes said of themselves last.
+    /// Each node's last health report.
     pub conditions: OrdMap<NodeId, Condition>,
-    /// What is known of hosts by their canaries.
+    /// The results of each host's canaries.
     pub canaries: OrdMap<HostId, Canary>,
-    /// What the leader said of the voters last.
+    /// The leader's last report about the voters.
     pub voters: Option<Voters>,
-    /// When rules are looked at again, lease time, milliseconds.
+    /// Next evaluation of the alert rules: lease time, milliseconds.
     pub alerts_look_ms: u64,
-    /// What rules remember that look whether something rises.
+    /// Past values for the alert rules that detect an increase.
     pub trends: OrdMap<AlertKey, Trend>,
-    /// VMs that look otherwise, since their host was lost or is heard of again, and that watchers were not told yet.
+    /// VMs with a pending event: their status changed because their host became unreachable or reachable again.
     pub untold: OrdSet<VmId>,
-    /// Requests that are remembered.
+    /// Recent requests with their responses, for retries.
     pub requests: Requests,
     /// The newest events.
     pub events: Ring,
@@ -113,14 +113,14 @@ impl DerefMut for State {
 }
 
 impl State {
-    /// The newest entry in it, as a revision.
+    /// The revision of the last applied log entry.
     #[must_use]
     pub fn revision(&self) -> Revision {
         Revision::new(self.epoch, self.index)
     }
 
-    /// What is no row. The state is taken apart as a whole, so that whatever comes to it has its place in snapshots and
-    /// backups.
+    /// The part of the state that is not rows. `State` is destructured exhaustively, so that a new field cannot be left
+    /// out of snapshots and backups.
     #[must_use]
     pub fn meta(&self) -> Meta {
         #[rustfmt::skip]
@@ -152,7 +152,7 @@ impl State {
         }
     }
 
-    /// Moves on to an entry that changes nothing here: a new leader's blank, a membership change.
+    /// Advances past an entry that does not change the state: a new leader's blank entry, or a membership change.
     #[must_use]
     pub fn skip(&self, index: u64) -> State {
         debug_assert!(index > self.index || self.index == 0, "{index} after {}", self.index);

@@ -16,16 +16,16 @@ use crate::{
     state::RecordError,
 };
 
-/// A persistent, ordered map of one noun. Cloning it costs a fraction of a microsecond, which gives
-/// every reader its consistent snapshot.
+/// A persistent, ordered map of one resource. A clone takes a fraction of a microsecond, so every reader gets a
+/// consistent snapshot.
 pub type Table<R> = OrdMap<<R as Resource>::Key, Arc<R>>;
 
-/// A noun kept in [`State`]. Its secondary indexes are kept by [`Resource::reindex`] alone, so they
-/// cannot drift from the rows.
+/// A kind of object stored in [`State`]. Only [`Resource::reindex`] updates its secondary indexes, so they cannot drift
+/// from the rows.
 pub trait Resource: Clone + Sized + 'static {
-    /// What identifies a row.
+    /// The type of a row's key.
     type Key: RowId;
-    /// The noun's word in answers and events.
+    /// The resource's name in responses and events.
     const KIND: &'static str;
     /// Whether a project cannot be deleted while it has such rows.
     const KEEPS_PROJECT: bool = true;
@@ -34,11 +34,11 @@ pub trait Resource: Clone + Sized + 'static {
     fn key(&self) -> Self::Key;
     /// The name that events show; empty if the row has none.
     fn name(&self) -> &str;
-    /// Its project; none when it belongs to the cluster, or to another row that says it.
+    /// Its project; `None` if it belongs to the cluster, or to another row that names the project.
     fn project(&self) -> Option<&Name>;
-    /// Bytes of its texts of any length: what an event weighs in memory is reckoned from it.
+    /// The bytes in its variable-length fields, used to estimate an event's memory size.
     fn text_bytes(&self) -> usize;
-    /// The rows of `project`, which keep it from being deleted. A noun that may have very many answers by an index.
+    /// The rows of `project`, which block its deletion. Resources with many rows override this to use an index.
     fn left_in<'a>(state: &'a State, project: &'a Name) -> impl Iterator<Item = &'a Arc<Self>>
     where
         Self: Registered,
@@ -52,12 +52,12 @@ pub trait Resource: Clone + Sized + 'static {
     {
         Self::left_in(state, project).count()
     }
-    /// What whoever wants to delete `project` is told: it has `count` such rows, and this is the first.
+    /// The message that refuses to delete `project`, which has `count` such rows. `self` is the first of them.
     fn why_kept(&self, project: &Name, count: usize) -> String {
         let (s, them) = if count == 1 { ("", "it") } else { ("s", "them") };
         format!("project {project} has {count} {}{s}; delete {them} first", Self::KIND)
     }
-    /// Keeps the secondary indexes; `old` and `new` are the row before and after.
+    /// Updates the secondary indexes; `old` and `new` are the row before and after.
     fn reindex(_state: &mut State, _old: Option<&Self>, _new: Option<&Self>) {}
     /// Queues the rechecks that a changed row needs; `old` and `new` are the row before and after.
     fn rechecks(_old: Option<&Self>, _new: Option<&Self>, _queue: &mut RecheckQueue) {}
@@ -76,7 +76,7 @@ pub enum Row<R: Resource> {
     Delete(R::Key),
 }
 
-/// A changed row, of whichever noun.
+/// A changed row of any resource.
 pub(crate) trait AnyRow {
     /// See [`Resource::KIND`].
     fn kind(&self) -> &'static str;
@@ -88,11 +88,11 @@ pub(crate) trait AnyRow {
     fn name(&self) -> Option<&str>;
     /// Whether it was removed.
     fn is_delete(&self) -> bool;
-    /// See [`Resource::project`]; none of a row that was removed.
+    /// See [`Resource::project`]; `None` for a removed row.
     fn project(&self) -> Option<&Name>;
     /// See [`Resource::text_bytes`].
     fn text_bytes(&self) -> usize;
-    /// Adds the row to a state that is made from its records.
+    /// Adds the row to a state that is being loaded from records.
     fn load(&self, state: &mut State) -> Result<(), RecordError>;
 }
 

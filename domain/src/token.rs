@@ -1,4 +1,4 @@
-//! A join token: lets one machine become a node, once, for a short time.
+//! Join tokens: short-lived, single-use secrets with which a machine becomes a node.
 
 use serde::{Deserialize, Serialize};
 
@@ -16,14 +16,14 @@ use crate::{
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct JoinToken {
-    /// Its identity.
+    /// Minted by the proposer.
     pub id: TokenId,
     /// SHA-256 of its secret.
     pub secret_sha256: Digest,
     /// The one node name it admits, if it is scoped to one.
     #[serde(default)]
     pub node: Option<Name>,
-    /// Wall time of its end, Unix milliseconds.
+    /// Expiry: wall time, Unix milliseconds.
     pub expires_wall_ms: u64,
     /// The node that used it.
     #[serde(default)]
@@ -32,11 +32,11 @@ pub struct JoinToken {
     pub revision: Revision,
 }
 
-/// What may be asked of tokens.
+/// A command about a join token.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub enum TokenCommand {
-    /// Make one. Its secret never enters the log.
+    /// Create a token. Its secret never enters the log.
     Create {
         /// The new token's id.
         token: TokenId,
@@ -44,10 +44,10 @@ pub enum TokenCommand {
         secret_sha256: Digest,
         /// The one node name it admits.
         node: Option<Name>,
-        /// Wall time of its end, Unix milliseconds.
+        /// Expiry: wall time, Unix milliseconds.
         expires_wall_ms: u64,
     },
-    /// Withdraw it.
+    /// Revoke a token.
     Revoke {
         /// The token.
         token: TokenId,
@@ -107,7 +107,7 @@ impl ResourceCommand for TokenCommand {
     }
 }
 
-/// A token admits one node.
+/// Marks a token as used by a node.
 pub(crate) fn used(draft: &mut Draft, id: TokenId, by: NodeId) {
     if let Some(token) = draft.state().tokens.get(&id) {
         let token = JoinToken { used_by: Some(by), ..JoinToken::clone(token) };
@@ -115,7 +115,7 @@ pub(crate) fn used(draft: &mut Draft, id: TokenId, by: NodeId) {
     }
 }
 
-/// Forgets tokens that ended a day ago: until then a failed join can still be told why.
+/// Deletes tokens that expired more than a day ago. Until then a failed join gets the precise reason.
 fn sweep(draft: &mut Draft) {
     const KEPT_MS: u64 = 24 * 3600 * 1000;
     let wall_ms = draft.wall_ms();
@@ -130,8 +130,8 @@ fn sweep(draft: &mut Draft) {
 /// Finds the token with this secret and checks that it may admit a node called `name` now.
 ///
 /// # Errors
-/// [`Reason::TokenUnknown`], [`Reason::TokenExpired`] or [`Reason::TokenScope`]. Whether it was used
-/// is for the caller, who knows by whom.
+/// [`Reason::TokenUnknown`], [`Reason::TokenExpired`] or [`Reason::TokenScope`]. A used token is not an error here: the
+/// caller must check whether the same machine used it.
 pub fn present(
     state: &State,
     secret_sha256: Digest,

@@ -1,4 +1,4 @@
-//! Which trace something belongs to, as W3C's Trace Context has it: carried along, and decided by nobody.
+//! W3C Trace Context. It is only propagated, and no decision depends on it.
 
 use std::fmt;
 
@@ -7,15 +7,15 @@ use serde::{Deserialize, Serialize};
 
 use crate::operation::Operation;
 
-/// A place in a trace.
+/// A span context: a trace and a span in it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(from = "(u64, u64, u64, bool)", into = "(u64, u64, u64, bool)")]
 pub struct Trace {
     /// The trace; never 0.
     pub id: TraceId,
-    /// The span that others are children of; never 0.
+    /// The parent of new spans; never 0.
     pub span: u64,
-    /// Whether its spans are told.
+    /// Whether its spans are exported.
     pub sampled: bool,
 }
 
@@ -55,12 +55,12 @@ impl Trace {
         let id = hex(parts.next()?, 32).filter(|id| *id != 0)?;
         let span = u64::try_from(hex(parts.next()?, 16)?).ok().filter(|span| *span != 0)?;
         let flags = hex(parts.next()?, 2)?;
-        // Later versions may say more; the first says no more.
+        // Later versions may append fields; version 0 may not.
         let is_known = version != 0xff && (version != 0 || parts.next().is_none());
         is_known.then_some(Trace { id: TraceId(id), span, sampled: flags & 1 == 1 })
     }
 
-    /// The place of an operation's step of this number, below this place of the operation.
+    /// The context of an operation's step with this number, given the operation's own context.
     #[must_use]
     pub fn step(self, number: usize) -> Trace {
         Trace { span: self.span.wrapping_add(number as u64 + 1).max(1), ..self }
@@ -68,15 +68,16 @@ impl Trace {
 }
 
 impl fmt::Display for Trace {
-    /// As a `traceparent`.
+    /// Formats it as a `traceparent`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "00-{}-{:016x}-{:02x}", self.id, self.span, u8::from(self.sampled))
     }
 }
 
 impl Operation {
-    /// The operation's own place: its children's parent. It follows from the operation's id and from when it was
-    /// accepted, or taken up again, so that every node knows it. What nobody's call asked for, as a failover, is a trace of its own that is told.
+    /// The operation's own span, the parent of its children's spans. It is derived from the operation's id and the time
+    /// it was accepted or resumed, so every node computes the same. An operation that no request started, such as a
+    /// failover, has its own sampled trace.
     #[must_use]
     pub fn place_in_trace(&self) -> Trace {
         let id = self.id.as_untyped_uuid();
@@ -85,7 +86,7 @@ impl Operation {
         self.trace.map_or(own, |asked| Trace { span, ..asked })
     }
 
-    /// The same, as a part of another.
+    /// Makes the operation a child of `whole`, in the same trace.
     #[must_use]
     pub(crate) fn part_of(self, whole: &Operation) -> Operation {
         Operation { parent: Some(whole.id), trace: Some(whole.place_in_trace()), ..self }
@@ -97,14 +98,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_traceparent_is_read_and_told() {
+    fn traceparent_is_parsed_and_formatted() {
         let known = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01";
         assert_eq!(Trace::parse(known).unwrap().to_string(), known);
         let read: (u64, u64, u64, bool) = Trace::parse(known).unwrap().into();
         assert_eq!(Trace::from(read).to_string(), known);
         for (text, is_good) in [
             ("00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-00", true),
-            // A later version, with more behind it.
+            // A later version, with an extra field.
             ("01-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01-more", true),
             ("00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01-more", false),
             ("ff-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01", false),

@@ -1,7 +1,7 @@
-//! A VM: the promise made to a user. What runs is an [`Instance`](crate::instance::Instance).
+//! VMs: a user's desired state. What runs on a host is an [`Instance`](crate::instance::Instance).
 //!
-//! What a user sees as "the VM's state" is the [`Phase`], derived from the promise and its instance and
-//! never stored, so it cannot disagree with them.
+//! The state that users see is the [`Phase`]. It is derived from the VM and its instance and never stored, so it cannot
+//! disagree with them.
 
 mod adopt;
 mod affinity;
@@ -71,13 +71,13 @@ use crate::{
     table::{Resource, rename, shift},
 };
 
-/// What the instance is wanted to be.
+/// The desired power state of a VM.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Desired {
     /// The guest executes.
     Running,
-    /// The guest stands still in memory.
+    /// The guest is suspended in memory.
     Paused,
     /// The guest is asked to shut down, and after the grace period its power is cut.
     Stopped,
@@ -85,7 +85,7 @@ pub enum Desired {
     Killed,
 }
 
-/// How often a crashing guest was restarted, and when it may be again.
+/// The restart backoff of a crashing guest.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Restarts {
@@ -98,7 +98,7 @@ pub struct Restarts {
 }
 
 impl Restarts {
-    /// As if the guest had never crashed.
+    /// Resets the backoff.
     #[must_use]
     pub(crate) const fn forgiven(self) -> Restarts {
         Restarts { count: 0, not_before_ms: 0, ..self }
@@ -109,78 +109,79 @@ impl Restarts {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Vm {
-    /// Its identity, for ever.
+    /// Never changes.
     pub id: VmId,
     /// The project it belongs to.
     pub project: Name,
     /// Its name, unique in its project.
     pub name: Name,
-    /// What the user wants it to be like. Its instance and earlier versions of both share it.
+    /// The desired configuration. The `Arc` is shared with the instance and with earlier versions of both rows.
     pub spec: Arc<VmSpec>,
     /// Counts the changes of `spec`, so that an instance knows whether it runs the newest.
     pub generation: u32,
     /// The image's identity, resolved when the VM was created.
     pub image: ImageId,
-    /// The size of the disk that the image brings, MiB, where the spec leaves it to the image; 0 when that has none, or
-    /// none that was measured.
+    /// The size of the image's disk, MiB, if the spec does not set the root disk's size. 0: the image has no disk, or
+    /// its size is unknown.
     #[serde(default, skip_serializing_if = "crate::state::is_zero")]
     pub image_disk_mib: u32,
-    /// What the instance is wanted to be.
+    /// The desired power state.
     pub desired: Desired,
-    /// Lease time since when it is wanted, milliseconds; a graceful stop is forced after a grace.
+    /// When the desired state was last set: lease time, milliseconds. A graceful stop is forced after a grace period.
     pub desired_since_ms: u64,
-    /// Counts the reboots asked for; an instance reports how many it has had.
+    /// The number of requested reboots. The instance reports how many it has done.
     pub reboots: u32,
-    /// Whether the reboot asked for last is a reset, which does not ask the guest.
+    /// Whether the last requested reboot is a reset, without a guest shutdown.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub reset: bool,
-    /// On its way out; only [`Phase::Deleting`] follows.
+    /// Whether it is being deleted. Its phase then stays [`Phase::Deleting`].
     pub deleting: bool,
     /// Restarts of a crashing guest.
     #[serde(default)]
     pub restarts: Restarts,
-    /// The operation under way.
+    /// Its unfinished operation, if any.
     #[serde(default)]
     pub operation: Option<OperationId>,
     /// Lease time at which its last migration failed, milliseconds; 0 when none did.
     #[serde(default)]
     pub migration_failed_ms: u64,
-    /// Lease time at which its stop got a worker, milliseconds: a guest has its whole grace period.
+    /// Lease time at which its stop got a worker, milliseconds. The grace period starts then, so queuing does not
+    /// shorten it.
     #[serde(default)]
     pub stopping_since_ms: u64,
-    /// The host that it left because that was drained.
+    /// The host from which it was drained.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub home: Option<HostId>,
-    /// Until when, lease time, milliseconds, a guest that goes down does so for a stop that was cancelled, or for
-    /// its machine; 0 when there was neither.
+    /// Until this lease time, milliseconds, a guest shutdown is attributed to a cancelled stop or to its host's
+    /// shutdown, and the guest is restarted. 0: neither happened.
     #[serde(default)]
     pub stop_recalled_until_ms: u64,
-    /// The pool that its disks lie in, from when it was placed first until they are removed.
+    /// The pool that holds its disks, from its first placement until they are removed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pool: Option<PoolId>,
-    /// Whether they were made there. From then on they are looked for and never made anew.
+    /// Whether its disks were created in that pool. From then on hosts must find them there, and never recreate them.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub disks_made: bool,
-    /// The copies of the disks that it was made with.
+    /// The copies of its own disks, as opposed to its volumes.
     #[serde(default, skip_serializing_if = "Copies::is_one")]
     pub copies: Copies,
-    /// The hardware addresses of its cards that the log gave out; see [`Vm::card_macs`].
+    /// The allocated MAC addresses of its NICs; see [`Vm::card_macs`].
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub macs: Vec<Mac>,
-    /// Whether its guest gets a seed for cloud-init however little that says. One that began without, before protocol 5,
-    /// would be set up anew by it.
+    /// Whether its guest always gets a cloud-init seed, even without user data. False for adopted VMs and those from
+    /// before protocol 5, since a first seed would make cloud-init set the guest up again.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub seeded: bool,
-    /// Counts what was asked of its disks and cards while they are there; its instance reports how much of it is done.
+    /// The number of requested changes to its existing disks and NICs. The instance reports how many it has applied.
     #[serde(default, skip_serializing_if = "crate::state::is_zero")]
     pub changes: u32,
-    /// The way back to a snapshot that its disks are still to go.
+    /// The pending rollback of its disks to a snapshot.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rollback: Option<Rollback>,
-    /// The snapshot of another VM that its disks began as.
+    /// The snapshot of another VM from which it was cloned.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub origin: Option<Origin>,
-    /// Whether they were made of it: until then the snapshot stays.
+    /// Whether its disks were created from that snapshot. Until then the snapshot cannot be deleted.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub cloned: bool,
     /// Whether its disks came with a guest that was adopted, and not from its image.
@@ -196,18 +197,19 @@ pub struct Vm {
 }
 
 impl Vm {
-    /// Whether its guest was there before it, and not a clone of one that was.
+    /// Whether it was adopted itself, as opposed to cloned from an adopted VM.
     #[must_use]
     pub const fn is_taken_over(&self) -> bool {
         self.adopted && self.origin.is_none()
     }
 
-    /// Whether its disks are more than its image and spec describe.
+    /// Whether its disks may differ from what its image and spec describe.
     pub(crate) const fn has_disk_changes(&self) -> bool {
         self.changes > 0 || self.origin.is_some()
     }
 
-    /// What an instance of it takes of its host. Disks in a pool take nothing of it, unless they are to come to the host.
+    /// The capacity that an instance needs on its host. Disks in a pool do not count, unless they are moving to the
+    /// host.
     #[must_use]
     pub fn needs(&self) -> Capacity {
         if self.copies.come_to_host() {
@@ -275,7 +277,7 @@ impl Resource for Vm {
         let clears = |vm: &Vm| (vm.deleting && vm.pool.is_some()).then_some(vm.id);
         shift(&mut state.indexes.deleting_in_pools, old.and_then(clears), new.and_then(clears));
         state.indexes.vm_labels.update(old, new);
-        // Whether it has an instance is for instances to note.
+        // Instances update `unplaced` themselves when they are added or removed.
         if old.map(|vm| vm.deleting) == new.map(|vm| vm.deleting) {
             return;
         }
@@ -292,7 +294,7 @@ impl State {
         self.vms_from(project, None)
     }
 
-    /// Those of them whose names are `first` or come after it; all without one.
+    /// The VMs of one project by name, starting at `first` if given.
     pub fn vms_from(&self, project: &Name, first: Option<Name>) -> impl Iterator<Item = &Arc<Vm>> {
         let from = (project.clone(), first.unwrap_or_else(Name::first));
         self.indexes
@@ -302,7 +304,7 @@ impl State {
             .filter_map(|(_, id)| self.vms.get(id))
     }
 
-    /// The VMs that no host has, oldest id first.
+    /// The VMs without a host, oldest id first.
     pub fn unplaced(&self) -> impl Iterator<Item = &Arc<Vm>> {
         self.indexes.unplaced.iter().filter_map(|id| self.vms.get(id))
     }

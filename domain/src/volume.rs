@@ -1,13 +1,13 @@
-//! A volume: a disk that lives on by itself. A VM has it for a while; no two ever do.
+//! Volumes: disks that exist independently of VMs. A volume is attached to at most one VM at a time.
 //!
 //! ```text
-//!  created ──▶ attached ──▶ leaving ──▶ free ──▶ deleted
-//!                 ▲    its host has seen that    │
-//!                 │    the guest gave it back    │
-//!                 └──────────────────────────────┘
+//!  created ──▶ attached ──▶ detaching ──▶ free ──▶ deleted
+//!                 ▲    its host has seen that      │
+//!                 │    the guest released it       │
+//!                 └────────────────────────────────┘
 //! ```
 //!
-//! It lies on the host of the VM that had it first, or in a pool. Only then is it made.
+//! Its files are created when it is first attached, either in a pool or on that VM's host.
 
 mod command;
 mod decide;
@@ -31,17 +31,17 @@ use crate::{
     table::{Resource, rename, shift},
 };
 
-/// That a VM has a volume.
+/// The attachment of a volume to a VM.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Attachment {
-    /// Which VM.
+    /// The VM that has the volume.
     pub vm: VmId,
-    /// The newest layer when it was attached. The VM's newer snapshots have the volume.
+    /// The newest layer when it was attached. The VM's later snapshots include the volume.
     pub since: Layer,
-    /// The change of the VM's disks with which it came.
+    /// The number of the VM's disk change that attached it.
     pub change: u32,
-    /// The change with which it goes, once it is to go.
+    /// The number of the disk change that detaches it, once that is requested.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub leaves: Option<u32>,
 }
@@ -50,7 +50,7 @@ pub struct Attachment {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Volume {
-    /// Its identity, for ever.
+    /// Never changes.
     pub id: VolumeId,
     /// The project it belongs to.
     pub project: Name,
@@ -58,16 +58,16 @@ pub struct Volume {
     pub name: Name,
     /// Its size, MiB. It only grows.
     pub size_mib: u32,
-    /// The pool that was asked for; none for the host of the VM that has it first.
+    /// The requested pool. `None`: the host of the first VM that it is attached to.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pool: Option<Name>,
-    /// Where it lies, once a VM has had it.
+    /// Where its files are, once it has been attached.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub place: Option<Place>,
     /// The copies of its files.
     #[serde(default, skip_serializing_if = "Copies::is_one")]
     pub copies: Copies,
-    /// Whether it was made. From then on it is looked for and never made anew.
+    /// Whether its files were created. From then on hosts must find them, and never recreate them.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub made: bool,
     /// The VM that has it.
@@ -76,7 +76,7 @@ pub struct Volume {
     /// Whether it is deleted with the VM that has it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub goes_with_vm: bool,
-    /// On its way out: a host is to remove it.
+    /// Whether it is being deleted: a host must still remove its files.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub deleting: bool,
     /// Whether its project was deleted while its files waited for removal. A new project of that name does not own it.
@@ -90,7 +90,7 @@ pub struct Volume {
 }
 
 impl Volume {
-    /// What it takes of the host that it lies on, or is to lie on.
+    /// The host that it is on or moving to, and the capacity that it needs there.
     pub(crate) fn takes(&self) -> Option<(HostId, Capacity)> {
         let coming = self.copies.moving.as_ref().map(|moving| moving.to.place);
         Some((self.place.into_iter().chain(coming).find_map(Place::host)?, self.size()))
@@ -101,7 +101,7 @@ impl Volume {
         Some(Home { place: self.place?, pool: self.pool.clone(), copy: self.copies.counts })
     }
 
-    /// The pool in which it lies, if it lies in one.
+    /// The name and id of the pool that holds it, if any.
     #[must_use]
     pub fn pool_with_identity(&self) -> Option<(Name, PoolId)> {
         self.pool.clone().zip(self.place?.pool())
@@ -112,7 +112,7 @@ impl Volume {
         Capacity { disk_mib: self.size_mib.into(), ..Capacity::default() }
     }
 
-    /// Why a host cannot have it, worded to follow a count of hosts.
+    /// Why a host cannot access it, worded to follow a count of hosts.
     pub(crate) fn missing(&self, host: &Host) -> Option<String> {
         let home = self.location();
         let mut homes = home.iter().chain(self.copies.pivots_to());
@@ -142,7 +142,7 @@ impl Resource for Volume {
     }
 
     fn reindex(state: &mut State, old: Option<&Volume>, new: Option<&Volume>) {
-        // A name is free as soon as its volume is on its way out.
+        // The name is free as soon as the deletion begins.
         let name = |row: &Volume| {
             (!row.deleting).then(|| ((row.project.clone(), row.name.clone()), row.id))
         };
@@ -167,7 +167,7 @@ impl State {
         self.volumes_from(project, Name::first())
     }
 
-    /// Those of them whose names are `first` or come after it.
+    /// The volumes of a project by name, starting at `first`.
     pub fn volumes_from(&self, project: &Name, first: Name) -> impl Iterator<Item = &Arc<Volume>> {
         let from = (project.clone(), first);
         let found =
@@ -175,7 +175,7 @@ impl State {
         found.filter_map(|(_, id)| self.volumes.get(id))
     }
 
-    /// The volumes that a VM has, leaving ones too.
+    /// The volumes attached to a VM, including those that are being detached.
     pub fn volumes_of(&self, vm: VmId) -> impl Iterator<Item = &Arc<Volume>> {
         use newtype_uuid::GenericUuid;
         let from = (vm, VolumeId::from_untyped_uuid(uuid::Uuid::nil()));

@@ -1,10 +1,10 @@
-//! The wall time of an entry: that of its leader's clock, unless most nodes' clocks say otherwise. One that is ahead by a
-//! day would have tokens, credentials and silences end too early, and what has ended does not come back.
+//! The wall time of a log entry: the leader's clock, bounded by the median of the nodes' clocks. Otherwise a leader
+//! that is a day ahead would expire tokens, credentials and silences early, which cannot be undone.
 
 use crate::{State, limit};
 
 impl State {
-    /// The wall time for an entry of this lease time, by a leader whose own clock says `own_ms`.
+    /// The wall time for an entry at lease time `at_ms`, given the leader's own clock `own_ms`.
     #[must_use]
     pub fn wall_ms(&self, at_ms: u64, own_ms: u64) -> u64 {
         let told = self.nodes.keys().filter_map(|node| self.condition_of(*node));
@@ -16,7 +16,7 @@ impl State {
             return own_ms;
         }
         clocks.sort_unstable();
-        // Of an even number both in the middle may be right.
+        // With an even number of clocks, either of the middle two may be right.
         let (low, high) = (clocks[(clocks.len() - 1) / 2], clocks[clocks.len() / 2]);
         own_ms.clamp(
             low.saturating_sub(limit::CLOCK_SKEW_MS_MAX),

@@ -1,4 +1,4 @@
-//! What may be asked of nodes.
+//! Commands that add and remove nodes, and nodes' health reports.
 
 use std::collections::BTreeMap;
 
@@ -13,7 +13,7 @@ use crate::{
     resource::{Facts, ResourceCommand},
 };
 
-/// What may be asked of nodes.
+/// A command about a node.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub enum NodeCommand {
@@ -21,14 +21,14 @@ pub enum NodeCommand {
     Join(Box<Join>),
     /// A node's own report.
     Report(Box<Health>),
-    /// Expel a node. Its id never returns.
+    /// Remove a node. Its id is never reused.
     Remove {
         /// The node.
         node: NodeId,
     },
 }
 
-/// What a machine that wants to join says of itself.
+/// A machine's request to join the cluster.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Join {
@@ -40,7 +40,7 @@ pub struct Join {
     pub peer_address: String,
     /// Where clients will reach it.
     pub api_address: String,
-    /// The identity of its data directory.
+    /// The id of its data directory.
     pub store: StoreId,
     /// SHA-256 of its public key.
     pub key_sha256: Digest,
@@ -48,13 +48,13 @@ pub struct Join {
     pub protocol_max: u32,
 }
 
-/// What a node says of itself from time to time.
+/// A node's periodic health report.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Health {
     /// Use of its data disk, percent.
     pub disk_used_percent: u8,
-    /// How it is.
+    /// Its clock, sync latency and certificate expiry.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub condition: Option<OwnCondition>,
     /// The program's version.

@@ -1,4 +1,4 @@
-//! The rules of nodes.
+//! Handlers of node commands.
 
 use std::collections::BTreeMap;
 
@@ -14,12 +14,11 @@ use crate::{
     token,
 };
 
-/// Hosts of one node of which it is told that it does not drive them.
+/// Maximum number of undriven hosts recorded for one node.
 const HOSTS_NOT_TAKEN_UP_MAX: usize = 16;
-/// Bytes of the reason of each.
+/// Maximum length of the reason recorded for each of them.
 const REASON_BYTES_MAX: usize = 512;
 
-/// Decides about nodes.
 pub(super) fn decide(draft: &mut Draft, command: NodeCommand) -> Result<(), Rejected> {
     match command {
         NodeCommand::Join(join) => admit(draft, *join),
@@ -32,7 +31,7 @@ fn admit(draft: &mut Draft, join: Join) -> Result<(), Rejected> {
     let state = draft.state();
     let token = token::present(state, join.secret_sha256, &join.name, draft.wall_ms())?;
     if let Some(id) = token.used_by {
-        // A lost reply burns nothing: the same machine with the same key gets the same answer.
+        // A retry after a lost response: the same machine with the same key gets the same response.
         let same = state
             .nodes
             .get(&id)
@@ -115,7 +114,7 @@ fn report(draft: &mut Draft, health: Health) -> Result<(), Rejected> {
     Ok(())
 }
 
-/// By how much a clock is ahead of the leader's, in steps.
+/// How far a clock is ahead of the leader's, ms, rounded towards zero to whole steps.
 fn skew(wall_ms: u64, leader_wall_ms: u64) -> i64 {
     const STEP: i64 = limit::CLOCK_SKEW_STEP_MS;
     let ahead = i128::from(wall_ms) - i128::from(leader_wall_ms);

@@ -1,4 +1,4 @@
-//! What may be asked of operations, and by whom.
+//! Commands about operations, and the access that they need.
 
 use serde::{Deserialize, Serialize};
 
@@ -12,7 +12,7 @@ use crate::{
     table::Resource,
 };
 
-/// What may be asked of operations.
+/// A command about an operation.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub enum OperationCommand {
@@ -21,35 +21,35 @@ pub enum OperationCommand {
         /// The operation.
         operation: OperationId,
     },
-    /// Have one that is stuck tried again, from its first step.
+    /// Retry a stuck operation from its first step.
     Retry {
         /// The operation.
         operation: OperationId,
     },
-    /// Have one that is stuck go on where it is.
+    /// Resume a stuck operation at its current step.
     Resume {
         /// The operation.
         operation: OperationId,
     },
-    /// Give one that is stuck up: what was wanted before is wanted again.
+    /// Abandon a stuck operation and restore the previous desired state.
     Abandon {
         /// The operation.
         operation: OperationId,
     },
-    /// See whether hosts' drivers answer.
+    /// Check whether hosts' drivers respond.
     Probe {
         /// The operation's id.
         operation: OperationId,
-        /// Whose workers do it.
+        /// The class whose workers run it.
         class: Class,
-        /// The hosts, each with the id of its part.
+        /// The hosts, each with the id of its child operation.
         hosts: Vec<(HostId, OperationId)>,
     },
-    /// What came of asking a driver. Only nodes tell.
+    /// A node's report of a probe's result.
     Probed {
-        /// The host's part.
+        /// The child operation for the host.
         operation: OperationId,
-        /// How long the answer took, milliseconds; or why there is none.
+        /// The response time in milliseconds, or the error.
         answer: Result<u64, String>,
     },
 }

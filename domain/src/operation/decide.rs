@@ -1,9 +1,8 @@
-//! The rules of operations.
+//! Dispatches operation commands to their handlers.
 
 use super::{OperationCommand, lifecycle::cancel, probe, stuck};
 use crate::{Draft, rejected::Rejected};
 
-/// Decides about operations.
 pub(super) fn decide(draft: &mut Draft, command: OperationCommand) -> Result<(), Rejected> {
     match command {
         OperationCommand::Cancel { operation } => cancel(draft, operation),

@@ -1,5 +1,4 @@
-//! The kinds of operation. Each has a file with its steps and its definition; what is common to all reads
-//! the definitions.
+//! The kinds of operation. Each has a file with its steps and its [`Definition`], which the shared code reads.
 
 mod batch;
 mod create;
@@ -31,12 +30,12 @@ use crate::{
 
 pub use probe::RETRIES as PROBE_RETRIES;
 
-/// What was asked.
+/// The action that an operation performs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[derive(strum::VariantArray)]
 pub enum Kind {
-    /// Make a VM, and start it if asked.
+    /// Create a VM, and start it if requested.
     Create,
     /// Run the guest.
     Start,
@@ -46,33 +45,33 @@ pub enum Kind {
     Kill,
     /// Restart the guest.
     Reboot,
-    /// Let the guest stand still.
+    /// Pause the guest in memory.
     Pause,
-    /// Let the guest go on.
+    /// Resume a paused guest.
     Resume,
     /// Remove the VM.
     Delete,
     /// Move the VM to another host.
     Migrate,
-    /// Make the VM anew on another host, because its own was lost.
+    /// Recreate the VM on another host, because its own was lost.
     Failover,
-    /// Have all guests leave a host.
+    /// Migrate all guests off a host.
     Drain,
-    /// See whether hosts' drivers answer.
+    /// Check whether hosts' drivers respond.
     Probe,
-    /// Have guests come back to a host that was drained.
+    /// Migrate guests back to a host that was drained.
     Restore,
-    /// Tell people of alerts.
+    /// Send notifications about alerts.
     Notify,
-    /// Keep the VM's disks as they are now.
+    /// Take a snapshot of the VM's disks.
     Snapshot,
-    /// Have the VM's disks go back to a snapshot.
+    /// Roll the VM's disks back to a snapshot.
     Rollback,
-    /// Give a volume to the VM.
+    /// Attach a volume to the VM.
     Attach,
-    /// Take a volume back from the VM.
+    /// Detach a volume from the VM.
     Detach,
-    /// Ask the same of many VMs.
+    /// Apply one action to many VMs.
     Batch,
     /// Move a volume to another pool.
     Move,
@@ -80,29 +79,29 @@ pub enum Kind {
 
 variants!(Kind: ALL);
 
-/// What a kind is.
+/// The properties of a kind of operation.
 pub struct Definition {
     /// The name in the API and the CLI.
     pub name: &'static str,
-    /// Whose workers it needs.
+    /// The class whose workers it uses.
     pub class: Class,
-    /// Its place among others of its class, unless somebody says otherwise.
+    /// Its default priority within the class.
     pub priority: u8,
-    /// Whether the work so far can be taken back by turning the wish back.
+    /// Whether restoring the previous desired state undoes it.
     pub is_undoable: bool,
-    /// Whether it needs no worker's turn: what frees resources in an emergency.
+    /// Whether it runs without waiting for a worker, such as to free resources in an emergency.
     pub is_urgent: bool,
     /// Whether it only waits for its children.
     pub is_parent: bool,
-    /// How long it may wait for its turn, and then how long it may take.
+    /// The setting that limits its time in the queue, and then its running time.
     pub deadline: Key,
     /// Its steps, in order.
     pub steps: &'static [StepName],
-    /// Whether an instance of the VM is what was asked for.
+    /// Whether the VM's instance has reached the operation's goal.
     pub(super) is_reached: fn(&Operation, &Vm, &Instance) -> bool,
 }
 
-/// What most kinds have in common.
+/// Defaults for the definitions.
 const ORDINARY: Definition = Definition {
     name: "",
     class: Class::VmOperations,
@@ -116,7 +115,7 @@ const ORDINARY: Definition = Definition {
 };
 
 impl Kind {
-    /// What it is.
+    /// The properties of this kind.
     #[must_use]
     pub const fn definition(self) -> &'static Definition {
         match self {
@@ -150,7 +149,7 @@ impl Kind {
     }
 }
 
-/// Whether an instance in `phase` is what is wanted.
+/// Whether an instance in `phase` matches the desired state.
 pub(super) const fn is_as_desired(desired: Desired, phase: Phase) -> bool {
     match desired {
         Desired::Running => matches!(phase, Phase::Running),

@@ -1,5 +1,5 @@
-//! How operations begin, advance and end. They advance only in the same entry as the report that
-//! satisfies them, so there is no second truth beside the instances.
+//! Advances and ends operations. An operation advances in the same log entry as the report that satisfies it, so it
+//! cannot disagree with the instances.
 
 use std::sync::Arc;
 
@@ -17,7 +17,7 @@ use crate::{
     vm::{self, Vm},
 };
 
-/// Ends the VM's operation if its goal, or the end of its undoing, is reached.
+/// Ends the VM's operation if it has reached its goal or finished rolling back. Otherwise updates its step and message.
 pub(crate) fn settle(draft: &mut Draft, id: VmId) {
     let state = draft.state();
     let Some(vm) = state.vms.get(&id).cloned() else { return };
@@ -29,7 +29,7 @@ pub(crate) fn settle(draft: &mut Draft, id: VmId) {
         return settle_move(draft, &operation, id);
     }
     let Some(instance) = state.instance_of(id).cloned() else {
-        // What has no instance does not run.
+        // A VM without an instance is not running.
         match (operation.status, operation.kind) {
             (Status::Unwinding, Kind::Create) | (_, Kind::Delete) => {}
             (Status::Unwinding, _) => {
@@ -72,7 +72,8 @@ pub(crate) fn settle(draft: &mut Draft, id: VmId) {
     }
 }
 
-/// A move is done when the disks have moved and their host has noted it. An instance that has failed has nothing to copy.
+/// Ends a move once the host has applied the disks' new location. Rolls it back if the instance has failed, unless it
+/// is irreversible.
 fn settle_move(draft: &mut Draft, operation: &Operation, vm: VmId) {
     let state = draft.state();
     let Some(instance) = state.instance_of(vm) else { return };
@@ -84,12 +85,12 @@ fn settle_move(draft: &mut Draft, operation: &Operation, vm: VmId) {
     }
 }
 
-/// Counts a failure that may pass against the retries of the VM's operation.
+/// Counts a transient failure against the retries of the VM's operation.
 pub(crate) fn failed(draft: &mut Draft, vm: VmId, why: &str) {
     let Some(operation) = current(draft, vm) else { return };
-    // A migration has rules of its own until its switch.
+    // Before its switch, a migration handles failures itself.
     let own = operation.migration.is_some() && !is_past_switch(&operation);
-    // A copy tells its own failures.
+    // A disk copy reports its own failures.
     let copies = operation.kind == Kind::Move && operation.changes == 0;
     if operation.status == Status::Queued || own || copies {
         return;
@@ -104,7 +105,7 @@ pub(crate) fn failed(draft: &mut Draft, vm: VmId, why: &str) {
     }
 }
 
-/// Ends the VM's operation because its guest ended and is not to be started again.
+/// Ends the VM's operation because its guest ended and will not be restarted.
 pub(crate) fn withdraw(draft: &mut Draft, vm: VmId, ended: Ended) {
     let Some(operation) = current(draft, vm) else { return };
     let how = match ended {
@@ -116,7 +117,7 @@ pub(crate) fn withdraw(draft: &mut Draft, vm: VmId, ended: Ended) {
         Kind::Create | Kind::Start | Kind::Reboot | Kind::Pause | Kind::Resume | Kind::Failover => {
             end(draft, operation.id, Status::Stuck, format!("{how}; its run policy lets it rest"));
         }
-        // A migration looks at its instances itself, and disks can change without a guest.
+        // A migration checks its instances itself, and disks can change without a guest.
         Kind::Stop
         | Kind::Snapshot
         | Kind::Rollback
@@ -134,8 +135,8 @@ pub(crate) fn withdraw(draft: &mut Draft, vm: VmId, ended: Ended) {
     }
 }
 
-/// Ends the operations of a VM that is gone: a delete is done, a cancelled create rolled back, and nobody can take up
-/// again what is stuck.
+/// Ends the operations of a deleted VM. A delete is done, and a cancelled create is rolled back. Stuck operations end
+/// too, since they can no longer be retried.
 pub(crate) fn vm_gone(draft: &mut Draft, vm: VmId, operation: Option<OperationId>) {
     let from = (Some(vm), OperationId::from_untyped_uuid(uuid::Uuid::nil()));
     let stuck =
@@ -176,16 +177,17 @@ pub(crate) fn expire(draft: &mut Draft) {
             migration::miss_deadline(draft, Operation::clone(&operation));
             continue;
         }
-        // Who waits for a worker has done nothing that could be late, and parts end by themselves.
+        // Extend the deadline of an operation that waits for a worker or for its children, which have their own
+        // deadlines.
         let parts = state.unfinished_parts(id).next().is_some() && operation.kind != Kind::Drain;
-        // A copy takes as long as it takes, and is given up when it fails.
+        // A disk copy has no time limit; only failures end it.
         if operation.waits() || parts || operation.kind == Kind::Move {
             let deadline_ms = state.now_ms + state.setting(operation.kind.definition().deadline);
             draft.put(Operation { deadline_ms, ..Operation::clone(&operation) });
             continue;
         }
         let why = match operation.message.as_str() {
-            // What a failover has to say is why it was begun.
+            // A failover's message says why it began, not why it is late.
             message if message.is_empty() || operation.kind == Kind::Failover => {
                 let vm = operation.vm().and_then(|vm| state.vms.get(&vm));
                 vm.and_then(|vm| vm.placement_failure.clone())
@@ -199,14 +201,14 @@ pub(crate) fn expire(draft: &mut Draft) {
             }
             Some(_) | None => "its host did not get it done".to_owned(),
         });
-        // What people were not told they are told by a new one.
+        // A new operation will send the notifications that this one did not.
         let notice = operation.kind == Kind::Notify;
         let status = if notice { Status::RolledBack } else { Status::Stuck };
         end(draft, id, status, format!("the deadline passed: {why}"));
     }
 }
 
-/// Whether a migration's guest is elsewhere than where it was.
+/// Whether a migration's guest has moved away from its original host.
 pub(super) fn has_moved(state: &State, operation: &Operation) -> bool {
     let way_back = operation.migration.as_ref().and_then(|migration| migration.way_back);
     let instance = operation.vm().and_then(|vm| state.instance_of(vm));
@@ -307,7 +309,7 @@ pub(crate) fn end(draft: &mut Draft, id: OperationId, status: Status, message: S
     }
 }
 
-/// Frees what was busy with an operation that has ended.
+/// Releases the VM, alerts or disks that an ended operation held.
 pub(crate) fn free(draft: &mut Draft, ended: &Operation) {
     if let Some(vm) = ended.vm().and_then(|vm| draft.state().vms.get(&vm))
         && vm.operation == Some(ended.id)
@@ -327,7 +329,7 @@ pub(crate) fn free(draft: &mut Draft, ended: &Operation) {
     }
 }
 
-/// Receivers of alerts were told, or why not.
+/// Records the result of sending a notification to the receivers.
 pub(crate) fn notified(draft: &mut Draft, id: OperationId, answer: Result<String, String>) {
     let Some(operation) = draft.state().operations.get(&id).cloned() else { return };
     match answer {
@@ -338,7 +340,7 @@ pub(crate) fn notified(draft: &mut Draft, id: OperationId, answer: Result<String
             let message = failed.message.clone();
             draft.put(failed);
             if u64::from(failures) > draft.state().setting(Key::OperationRetries) {
-                // Nobody need take it up: what is still so is told by a new one.
+                // Not stuck: a new operation will send the alerts that are still current.
                 end(draft, id, Status::RolledBack, message);
             }
         }

@@ -1,19 +1,19 @@
-//! The kind `migrate`: a VM moves to another host, with its guest if that runs or is paused.
+//! The kind `migrate`: moves a VM to another host, with its guest if that is running or paused.
 //!
-//! | step | what is wanted | undo | done when | why in this order |
+//! | step | goal | undo | done when | why in this order |
 //! |---|---|---|---|---|
 //! | reserve | a second instance on the target | release it | it is placed | capacity first: nothing has changed yet |
-//! | prepare | disks and a definition on the target | release it | the target says where it lands | what cannot be received is not sent |
-//! | copy | memory and disks follow; the target stands still | abort | the source ended, with evidence, and the guest has arrived | the guest runs on all the while |
+//! | prepare | disks and a definition on the target | release it | the target reports its endpoint | nothing is sent until it can be received |
+//! | copy | memory and disks are copied; the target is paused | abort | the source ended, with evidence, and the guest has arrived | the guest keeps running meanwhile |
 //! | switch | the target is the active instance | none: the point of no return | the entry itself | one log entry decides which instance may run |
-//! | validate | the guest works on | by policy: the way back | its processors are seen to move, and its agent answers if it did before | before the source's disks go |
-//! | retire | the source is released | none: tried until done | it is gone | its disks were the truth until the switch |
+//! | validate | the guest works on the target | migrate back, if the policy says so | its vCPUs make progress, and its agent responds if it did before | before the source's disks are removed |
+//! | retire | the source is released | none: retried until done | it is removed | its disks were the current copy until the switch |
 //!
-//! A VM that is stopped has a guest all the same while it is copied, which never executes; nothing is
-//! validated, and that guest is ended before the source is released.
+//! A stopped VM is copied with a guest that never executes. Nothing is validated, and that guest is ended before the
+//! source is released.
 //!
-//! Before the switch a failure, a cancel or the deadline unwinds; after it there is only forward. The way
-//! back is the same steps once more, in the other direction, after the source's remains are gone.
+//! Before the switch, a failure, a cancel or the deadline rolls the migration back. After it, the migration can only
+//! complete. Migrating back repeats the same steps in the other direction, after the old source instance is removed.
 
 use serde::{Deserialize, Serialize};
 
@@ -25,15 +25,15 @@ use crate::{id::HostId, name::Name, variants::variants};
 #[derive(strum::IntoStaticStr, strum::VariantArray)]
 #[strum(serialize_all = "snake_case")]
 pub enum Step {
-    /// A host is looked for.
+    /// A target host is chosen.
     Reserve,
-    /// The target makes ready.
+    /// The target prepares to receive the guest.
     Prepare,
     /// The guest is copied, and runs at the source.
     Copy,
-    /// The guest runs at the target; it is seen whether it does.
+    /// The guest runs on the target, which checks that it responds.
     Validate,
-    /// What is left at the source is removed.
+    /// The source instance is removed.
     Retire,
 }
 
@@ -50,22 +50,21 @@ impl Step {
     }
 }
 
-/// How a guest is to be copied, as a policy has it.
+/// Parameters for copying a guest, from a migration policy.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct CopyPolicy {
-    /// Most bandwidth, MiB/s; 0 for as much as there is.
+    /// Bandwidth limit, MiB/s; 0 for none.
     pub bandwidth_mib_s: u32,
-    /// Longest time the guest may stand still at the end, milliseconds.
+    /// Longest pause of the guest at the end of the copy, milliseconds.
     pub downtime_ms: u32,
     /// Whether a guest that writes faster than can be copied is slowed down.
     pub auto_converge: bool,
-    /// Over how many connections its memory is copied at a time.
+    /// Number of parallel connections for its memory.
     pub connections: u8,
-    /// Rounds in which what remains may fail to fall before more is done about it, or the copying is given
-    /// up.
+    /// Rounds without progress after which the copy counts as stalled.
     pub rounds_max: u32,
-    /// What is done about it: the guest may stand still for so long, milliseconds. 0 to give up at once.
+    /// The longest pause allowed once the copy has stalled, milliseconds. 0: abort instead.
     pub stalled_downtime_ms: u32,
 }
 
@@ -82,7 +81,7 @@ impl Default for CopyPolicy {
     }
 }
 
-/// What somebody wants otherwise than the policy for one migration.
+/// Overrides of the copy policy for one migration.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct CopyWish {
@@ -95,7 +94,7 @@ pub struct CopyWish {
 }
 
 impl CopyWish {
-    /// The policy with what is wished.
+    /// Applies the overrides to `policy`.
     #[must_use]
     pub fn over(self, policy: CopyPolicy) -> CopyPolicy {
         CopyPolicy {
@@ -107,84 +106,82 @@ impl CopyWish {
     }
 }
 
-/// What becomes of a guest that shows no sign of life where it has come.
+/// What happens to a guest that does not respond on the target.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[derive(strum::IntoStaticStr, strum::VariantArray)]
 #[strum(serialize_all = "snake_case")]
 pub enum WhenSilent {
-    /// It stays and is looked at again; in the end the migration is stuck, and a person looks.
+    /// It stays and is checked again. If it never responds, the migration becomes stuck.
     #[default]
     Stay,
-    /// It is taken back to where it came from.
+    /// It is migrated back to the source.
     Return,
 }
 
 variants!(WhenSilent: as_str, ALL);
 
-/// What a migration is held to.
+/// The options of a migration.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Terms {
     /// How the guest is copied.
     pub copy: CopyPolicy,
-    /// How long it may take from its turn on, milliseconds; none for what the setting
-    /// `migration-deadline-ms` says.
+    /// Time limit from when it gets a worker, milliseconds. `None`: the setting `migration-deadline-ms`.
     pub deadline_ms: Option<u64>,
-    /// What each GiB of memory and disks adds to that, milliseconds; none for what the setting
-    /// `migration-deadline-ms-per-gib` says.
+    /// Extra time for each GiB of memory and disks, milliseconds. `None`: the setting `migration-deadline-ms-per-gib`.
     pub deadline_ms_per_gib: Option<u64>,
-    /// What becomes of a guest that shows no sign of life.
+    /// What happens if the guest does not respond on the target.
     pub when_silent: WhenSilent,
 }
 
-/// How far the copying is, as the source's driver told last.
+/// The progress of a copy, as the source's driver last reported it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Progress {
-    /// Memory and disks that are to be copied in all, bytes. It grows as the guest writes.
+    /// Total memory and disk data to copy, bytes. It grows as the guest writes.
     pub total_bytes: u64,
-    /// What of it remains, bytes.
+    /// Data left to copy, bytes.
     pub remaining_bytes: u64,
-    /// What the guest writes, bytes/s.
+    /// The guest's write rate, bytes/s.
     pub dirty_bytes_s: u64,
     /// Rounds over the guest's memory.
     pub rounds: u32,
-    /// How long the guest would stand still if it were switched now, milliseconds.
+    /// Expected pause of the guest if it were switched now, milliseconds.
     pub downtime_ms: u32,
-    /// How long it may stand still, milliseconds: what was asked for, or more since there was no headway.
+    /// Longest allowed pause, milliseconds: as requested, or more if the copy has stalled.
     pub downtime_max_ms: u32,
 }
 
-/// What a migration knows besides what every operation does.
+/// The fields of an operation that only migrations have.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Migration {
-    /// The one host it may go to, if somebody named one.
+    /// The target host, if the caller named one.
     pub to: Option<HostId>,
-    /// What it is held to.
+    /// Its copy policy and deadlines.
     pub terms: Terms,
-    /// The policy that says so, if one applies.
+    /// The policy that these options come from, if any.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub policy: Option<Name>,
-    /// How far it is.
+    /// Its current step.
     pub step: Step,
-    /// How far the copying is.
+    /// `None` until the source reports progress.
     #[serde(default)]
     pub progress: Option<Progress>,
-    /// Whether the guest's agent answered before it left: then it is to answer where it has come.
+    /// Whether the guest's agent responded on the source. If so, it must also respond on the target.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub agent: bool,
-    /// The home that the VM had before it left, see [`Vm::home`](crate::vm::Vm::home).
+    /// The VM's home host before the migration; see [`Vm::home`](crate::vm::Vm::home).
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub home: Option<HostId>,
-    /// The host to which the guest is taken back, since it showed no sign of life where it had come.
+    /// The host to which the guest is migrating back, because it did not respond on the target.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub way_back: Option<HostId>,
 }
 
 impl Migration {
-    /// One that waits for its turn.
+    /// Creates a migration that has not started.
     #[must_use]
     pub fn new(to: Option<HostId>, terms: Terms, policy: Option<Name>) -> Migration {
         Migration {

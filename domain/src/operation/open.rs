@@ -1,4 +1,4 @@
-//! How operations are opened: whether there is room for one more, and whose place it takes.
+//! Opens operations: checks the limits, and supersedes the VM's current operation.
 
 use std::sync::Arc;
 
@@ -15,7 +15,7 @@ use crate::{
     vm::Vm,
 };
 
-/// The new operation `id` on a VM, which is as it was before; see [`open_of`].
+/// Builds the operation `id` on a VM; see [`open_of`]. `vm` is the row before the change.
 pub(crate) fn open(
     draft: &Draft,
     id: OperationId,
@@ -26,7 +26,7 @@ pub(crate) fn open(
     open_of(draft, id, kind, kind.definition().class, subject, Some(vm))
 }
 
-/// The new operation `id` that tells people of alerts.
+/// Builds the operation `id` that sends notifications about alerts.
 pub(crate) fn open_notice(
     draft: &Draft,
     id: OperationId,
@@ -37,8 +37,8 @@ pub(crate) fn open_notice(
     Ok(Operation { ready: true, ..opened })
 }
 
-/// The new operation `id`, if there is room for it when it has taken the place of the one that its VM has. It is there
-/// once it has begun.
+/// Builds the operation `id`, but does not store it. Checks limits, queue and quota, not counting the VM's current
+/// operation, which this one will supersede.
 pub(super) fn open_of(
     draft: &Draft,
     id: OperationId,
@@ -82,7 +82,7 @@ pub(super) fn open_of(
         ended_wall_ms: 0,
         deadline_ms: state.now_ms + state.setting(definition.deadline),
         accepted_ms: state.now_ms,
-        // A migration is asked for only of a guest that runs.
+        // A migration can be requested only for a VM that already has an instance.
         ready: kind == Kind::Migrate,
         rented: false,
         failures: 0,
@@ -100,7 +100,7 @@ const fn changes_disks(kind: Kind) -> bool {
     matches!(kind, Kind::Snapshot | Kind::Rollback | Kind::Attach | Kind::Detach)
 }
 
-/// Has an operation begin, in the place of the one that its VM has.
+/// Stores an operation, superseding the current one of its VM.
 pub(crate) fn accept(draft: &mut Draft, operation: Operation) {
     let id = operation.id;
     let vm = operation.vm();
@@ -113,7 +113,7 @@ pub(crate) fn accept(draft: &mut Draft, operation: Operation) {
     }
 }
 
-/// The operation's VM is busy with it.
+/// Marks the operation's VM as busy with it.
 pub(crate) fn occupy(draft: &mut Draft, id: OperationId) {
     let vm = draft.state().operations.get(&id).and_then(|operation| operation.vm());
     if let Some(vm) = vm {
@@ -122,7 +122,7 @@ pub(crate) fn occupy(draft: &mut Draft, id: OperationId) {
 }
 
 fn busy(draft: &mut Draft, vm: VmId, id: OperationId) {
-    // A new VM is from the beginning.
+    // A new VM already refers to its operation.
     let vm = draft.state().vms.get(&vm).filter(|vm| vm.operation != Some(id));
     if let Some(vm) = vm {
         let vm = Vm { operation: Some(id), ..Vm::clone(vm) };
@@ -130,14 +130,14 @@ fn busy(draft: &mut Draft, vm: VmId, id: OperationId) {
     }
 }
 
-/// Adds an operation, for which an old one may be forgotten.
+/// Stores an operation, and prunes old ones.
 pub(crate) fn add(draft: &mut Draft, operation: Operation) {
     trim(draft);
     draft.put(operation);
 }
 
-/// Forgets the oldest ended operations past the limit; a few at a time, since each entry adds few. What a person may
-/// still take up goes to the end of the line instead.
+/// Deletes the oldest ended operations beyond the limit, a few at a time, since each entry adds few. A stuck operation
+/// that can still be retried is rewritten instead, which makes it the newest.
 fn trim(draft: &mut Draft) {
     for _ in 0..4 {
         let ended = &draft.state().indexes.operations_ended;
@@ -154,7 +154,7 @@ fn trim(draft: &mut Draft) {
     }
 }
 
-/// Ends the VM's operation because a stronger one takes its place.
+/// Ends the VM's operation because `by` supersedes it.
 fn overtake(draft: &mut Draft, vm: VmId, by: OperationId) {
     let state = draft.state();
     let before = state.vms.get(&vm).and_then(|vm| vm.operation);

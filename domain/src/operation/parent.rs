@@ -1,4 +1,4 @@
-//! Operations that have parts: they hold no worker, and end when the last of their parts has.
+//! Parent operations. They hold no worker, and end with their last child.
 
 use super::{Kind, Operation, Status, StepName, Subject, lifecycle, open};
 use crate::{
@@ -11,7 +11,7 @@ use crate::{
     vm::{self, Vm},
 };
 
-/// Notes that a part has ended, and ends the whole with the last.
+/// Records that a child has ended, and ends the parent if it was the last.
 pub(super) fn part_ended(draft: &mut Draft, id: OperationId, how: Status) {
     let Some(whole) = draft.state().operations.get(&id) else { return };
     if whole.status.is_final() {
@@ -29,7 +29,7 @@ pub(super) fn part_ended(draft: &mut Draft, id: OperationId, how: Status) {
     }
 }
 
-/// Ends an operation that none of its parts holds up any more.
+/// Ends a parent if all its children have ended.
 pub(crate) fn settle_whole(draft: &mut Draft, id: OperationId) {
     let state = draft.state();
     let Some(whole) = state.operations.get(&id).filter(|whole| !whole.status.is_final()) else {
@@ -50,7 +50,7 @@ pub(crate) fn settle_whole(draft: &mut Draft, id: OperationId) {
     }
 }
 
-/// Ends an operation that has nothing to undo, and its parts.
+/// Cancels a parent and its children. The parent itself has nothing to undo.
 pub(super) fn cancel(draft: &mut Draft, id: OperationId) {
     let parts: Vec<_> = draft.state().unfinished_parts(id).map(|part| part.id).collect();
     if parts.is_empty() {
@@ -61,12 +61,12 @@ pub(super) fn cancel(draft: &mut Draft, id: OperationId) {
         draft.put(whole);
     }
     for part in parts {
-        // One that has gone too far to turn back ends by itself.
+        // A child that can no longer be cancelled runs to its end.
         let _ = lifecycle::cancel(draft, part);
     }
 }
 
-/// The operation by which guests leave a host.
+/// Builds the operation that drains a host.
 pub(crate) fn open_drain(
     draft: &Draft,
     host: &Host,
@@ -75,7 +75,7 @@ pub(crate) fn open_drain(
     open_for(draft, host, id, Kind::Drain, StepName::Empty)
 }
 
-/// The operation by which guests come back to a host that was drained.
+/// Builds the operation that migrates guests back to a drained host.
 pub(crate) fn open_restore(
     draft: &Draft,
     host: &Host,
@@ -96,7 +96,7 @@ fn open_for(
     Ok(Operation { status: Status::Running, ..opened.at(step, draft.wall_ms()) })
 }
 
-/// The operation by which many VMs do the same.
+/// Builds the operation that applies one action to many VMs.
 pub(crate) fn open_batch(
     draft: &Draft,
     id: OperationId,
@@ -107,7 +107,7 @@ pub(crate) fn open_batch(
     Ok(Operation { status: Status::Running, ..opened.at(StepName::Each, draft.wall_ms()) })
 }
 
-/// Notes that a VM refused its part, and why.
+/// Records that a VM refused the action, as an ended child with the reason.
 pub(crate) fn refuse_part(
     draft: &mut Draft,
     whole: &Operation,
@@ -127,7 +127,7 @@ pub(crate) fn refuse_part(
     }
 }
 
-/// Guests come back to a host: those of `moves` whose home it is, each by the operation named.
+/// Starts a restore: migrates each VM in `moves` whose home is `host` back to it, with the given child operation id.
 pub(crate) fn come_back(
     draft: &mut Draft,
     host: HostId,
@@ -146,7 +146,7 @@ pub(crate) fn come_back(
     }
 }
 
-/// Ends the drain of a host that no instance is left on.
+/// Ends a host's drain if no instance is left on it.
 pub(crate) fn settle_drain(draft: &mut Draft, id: HostId) {
     let state = draft.state();
     let Some(drain) = state.hosts.get(&id).and_then(|host| host.drain) else { return };
@@ -155,9 +155,9 @@ pub(crate) fn settle_drain(draft: &mut Draft, id: HostId) {
     }
 }
 
-/// Ends the drain of a host, because it takes VMs again or is only to take no more.
+/// Ends a host's drain because the host was uncordoned, or is now only cordoned.
 pub(crate) fn end_drain(draft: &mut Draft, id: HostId) {
-    // Nobody may have looked since the last has left.
+    // The last instance may have left since the last recheck.
     settle_drain(draft, id);
     let Some(drain) = draft.state().hosts.get(&id).and_then(|host| host.drain) else { return };
     finish_drain(draft, id, drain, Status::RolledBack, "the host is not drained any more");

@@ -1,4 +1,4 @@
-//! Asking hosts' drivers whether they answer.
+//! Probes, which check whether hosts' drivers respond.
 
 use super::{Class, Kind, Operation, Status, StepName, Subject, kind, lifecycle, open, parent};
 use crate::{
@@ -9,7 +9,7 @@ use crate::{
     rejected::{Reason, Rejected, Violation},
 };
 
-/// Opens the whole and its parts.
+/// Opens the parent operation and a child for each host.
 pub(super) fn begin(
     draft: &mut Draft,
     id: OperationId,
@@ -43,7 +43,7 @@ pub(super) fn begin(
     Ok(())
 }
 
-/// Notes what came of asking a driver.
+/// Records the result of probing a driver.
 pub(super) fn note(
     draft: &mut Draft,
     id: OperationId,
@@ -77,7 +77,7 @@ pub(super) fn note(
     Ok(())
 }
 
-/// A host is heard of, or not any more: what is asked of it waits for it.
+/// Updates a host's probes when its reachability changes. They wait while it is unreachable.
 pub(crate) fn heard(draft: &mut Draft, host: HostId, ready: bool) {
     let parts = draft.state().unfinished_of(host).filter(|part| part.kind == Kind::Probe);
     for part in parts.map(|part| Operation::clone(part)).collect::<Vec<_>>() {
@@ -86,7 +86,7 @@ pub(crate) fn heard(draft: &mut Draft, host: HostId, ready: bool) {
     }
 }
 
-/// Ends what was to be done with a host that is forgotten. Its drain got done: nothing was left on it.
+/// Ends the operations of a removed host. Its drain counts as done, since the host was empty.
 pub(crate) fn host_gone(draft: &mut Draft, host: HostId, drain: Option<OperationId>) {
     if let Some(drain) = drain {
         parent::finish_drain(draft, host, drain, Status::Done, "");

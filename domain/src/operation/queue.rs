@@ -1,18 +1,18 @@
-//! Queues and workers. A worker is a slot: how many operations of a class may be running in the cluster.
-//! It holds no thread and no process; whose turn it is follows from the state alone.
+//! Queues and workers. A worker is a slot, not a thread or process: the number of workers limits how many operations of
+//! a class run in the cluster. The order follows from the state alone.
 //!
-//! - **Ready.** What waits for a host (a VM that fits nowhere, a host that is not heard of) waits beside the
-//!   queue and holds no worker, so it holds nobody up.
-//! - **Project.** The next free worker goes to the project with the fewest running operations of the class, so that
-//!   nobody waits for the thousand operations of another. Before protocol 5 all projects share one line.
-//! - **Turn.** Within a project the higher priority goes first, and of the same the older. A point of priority is worth
-//!   [`limit::PRIORITY_POINT_MS`] of waiting, so that whoever waits for long goes first in the end.
-//! - **Growth.** A crowd doubles the workers, up to the class's most. They are looked at again after
-//!   [`limit::WORKERS_LOOK_MS`], and halved when nobody waits and half of them are idle: what grew
-//!   for one wave is there for the next.
+//! - **Readiness.** An operation that waits for a host (its VM is unplaceable, or its host is unreachable) is not in
+//!   the queue and holds no worker, so it blocks no other.
+//! - **Fairness.** The next free worker goes to the project with the fewest running operations of the class, so one
+//!   project's backlog does not delay the others. Before protocol 5 all projects share one queue.
+//! - **Order.** Within a project, by priority and then by age. One priority point equals [`limit::PRIORITY_POINT_MS`]
+//!   of waiting, so no operation starves.
+//! - **Growth.** A long queue doubles the workers, up to the class's maximum. They are rechecked after
+//!   [`limit::WORKERS_LOOK_MS`], and halved if the queue is empty and half of them are idle. The delay keeps them
+//!   available for the next burst.
 //! - **Parents** hold no worker, since their children need some.
-//! - **Rented machines** need none either: a provider limits itself what it does at a time, and one that does not answer
-//!   would hold the workers that own hosts and other providers need.
+//! - **Rented machines** need none either. A provider limits its own concurrency, and an unreachable one would hold
+//!   workers that the cluster's own hosts and other providers need.
 
 use std::{collections::BTreeMap, sync::Arc};
 
@@ -32,17 +32,17 @@ use crate::{
     vm::Vm,
 };
 
-/// The workers of a class that have grown.
+/// The workers of a class that has grown beyond its minimum.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Grown {
     /// How many there are.
     pub workers: u64,
-    /// When they are looked at again, lease time, milliseconds.
+    /// Next check for shrinking: lease time, milliseconds.
     pub look_ms: u64,
 }
 
-/// A place in a queue; the least is next. Lease time with its handicap, then age.
+/// A position in a queue, lowest first: the lease time of acceptance plus a delay for low priority, then age.
 type Turn = (u64, Revision, OperationId);
 
 /// The operations of one class that wait for a worker, or have one.
@@ -50,7 +50,7 @@ type Turn = (u64, Revision, OperationId);
 pub(crate) struct Queue {
     waiting: usize,
     working: u64,
-    /// The same by project; none for what belongs to no project.
+    /// The queue by project. The key `None` holds operations without a project.
     lines: OrdMap<Option<Name>, Line>,
 }
 
@@ -62,7 +62,7 @@ struct Line {
 }
 
 impl Queue {
-    /// Who waits, in the order in which they get a worker if none of those who have one ends before.
+    /// The waiting operations, in the order in which they get a worker if no running one ends first.
     fn turns(&self, is_fair: bool) -> impl Iterator<Item = &Turn> {
         let mut next = BTreeMap::new();
         for line in self.lines.values() {
@@ -78,19 +78,18 @@ impl Queue {
 }
 
 impl Operation {
-    /// Whether it is one of those that wait for a worker.
+    /// Whether it is waiting for a worker.
     #[must_use]
     pub fn waits(&self) -> bool {
         self.status == Status::Queued && self.ready
     }
 
-    /// Whether it holds a worker. What is being undone holds none: that is never waited for.
+    /// Whether it holds a worker. A rollback holds none, so it never waits for one.
     pub(super) fn works(&self) -> bool {
         let needs_one = !self.rented && !self.is_parent() && !self.kind.definition().is_urgent;
         self.status == Status::Running && needs_one
     }
 
-    /// Its place in the queue.
     fn turn(&self) -> Turn {
         let handicap = u64::from(limit::PRIORITY_MAX.saturating_sub(self.priority));
         (self.accepted_ms + handicap * limit::PRIORITY_POINT_MS, self.accepted, self.id)
@@ -104,13 +103,13 @@ impl State {
         self.indexes.operations_open.len()
     }
 
-    /// How many operations need a person.
+    /// How many operations are stuck.
     #[must_use]
     pub fn stuck_operations(&self) -> usize {
         self.indexes.operations_stuck.len()
     }
 
-    /// The operations of a class that wait for a worker, in the order of their turns.
+    /// The operations of a class that wait for a worker, in queue order.
     pub fn waiting(&self, class: Class) -> impl Iterator<Item = &Arc<Operation>> {
         let turns =
             self.indexes.queues.get(&class).map(|queue| queue.turns(self.has(Feature::FairQueues)));
@@ -130,7 +129,7 @@ impl State {
         self.indexes.queues.get(&class).map_or(0, |queue| queue.working)
     }
 
-    /// How many workers a class has. None at all stop it.
+    /// How many workers a class has. A minimum of 0 stops the class.
     #[must_use]
     pub fn workers(&self, class: Class) -> u64 {
         let least = self.setting(class.workers());
@@ -139,7 +138,7 @@ impl State {
     }
 }
 
-/// Keeps the queues. An operation stays in its class and its project.
+/// Updates the queues for a changed row. An operation never changes its class or project.
 pub(super) fn reindex(state: &mut State, old: Option<&Operation>, new: Option<&Operation>) {
     let place = |row: &Operation| (row.waits().then(|| row.turn()), row.works());
     let (was, is) = (old.map(place).unwrap_or_default(), new.map(place).unwrap_or_default());
@@ -151,7 +150,7 @@ pub(super) fn reindex(state: &mut State, old: Option<&Operation>, new: Option<&O
     queue.working = queue.working + u64::from(is.1) - u64::from(was.1);
     line.working = line.working + u64::from(is.1) - u64::from(was.1);
     shift(&mut line.turns, was.0, is.0);
-    // What is empty is not there, so that equal states are equal.
+    // Remove empty entries, so that equal states have equal indexes.
     if line.working == 0 && line.turns.is_empty() {
         queue.lines.remove(&project);
     }
@@ -162,7 +161,7 @@ pub(super) fn reindex(state: &mut State, old: Option<&Operation>, new: Option<&O
 
 /// Refuses an operation if its queue is full. An operation that replaces a waiting one always fits.
 ///
-/// From protocol 6 on a full queue still takes a share from each project, and the migrations of drains, which the leader
+/// From protocol 6 on, a full queue still accepts each project's share, and the migrations of drains, which the leader
 /// limits itself.
 pub(super) fn room(
     draft: &Draft,
@@ -192,15 +191,15 @@ pub(super) fn room(
     Err(Rejected::new(Reason::QueueFull, message))
 }
 
-/// Hands workers out, as the last step of every entry: to whatever made one free, or ready.
+/// Assigns free workers to waiting operations. Runs as the last step of every entry.
 pub(crate) fn advance(draft: &mut Draft) {
     for class in Class::ALL {
-        // Mostly nobody waits, and to learn how many workers there are takes longer than this.
+        // Fast path: the queue is usually empty, and counting workers costs more than this check.
         if draft.state().waiting_count(class) == 0 {
             continue;
         }
         grow(draft, class);
-        // A migration takes its worker with its target: the planner knows who fits where.
+        // A migration gets its worker together with its target, which the planner chooses.
         if class != Class::Migrations {
             admit(draft, class);
         }
@@ -212,7 +211,7 @@ fn grow(draft: &mut Draft, class: Class) {
     let (now_ms, workers) = (state.now_ms, state.workers(class));
     let most = state.setting(class.workers_max());
     let crowded = state.waiting_count(class) > class.crowd();
-    // Who waits for long behind work that does not end is helped too, but slowly.
+    // Also grow, slowly, if the first operation has waited long behind long-running ones.
     let late = || {
         let looked_ms = state.grown.get(&class).map(|grown| grown.look_ms - limit::WORKERS_LOOK_MS);
         let next_ms = state.waiting(class).next().map(|next| next.accepted_ms);
@@ -239,7 +238,7 @@ fn admit(draft: &mut Draft, class: Class) {
     }
 }
 
-/// Has an operation run that has waited. Its time begins now.
+/// Starts a queued operation and resets its deadline.
 fn run(draft: &mut Draft, next: Operation) {
     let state = draft.state();
     let now_ms = state.now_ms;
@@ -254,7 +253,7 @@ fn run(draft: &mut Draft, next: Operation) {
     }
 }
 
-/// Takes workers back that are not needed any more; called as time passes.
+/// Removes idle workers. Called as lease time advances.
 pub(crate) fn shrink_workers(draft: &mut Draft) {
     let now_ms = draft.state().now_ms;
     let due = draft.state().grown.iter().filter(|(_, grown)| grown.look_ms <= now_ms);
@@ -268,8 +267,8 @@ pub(crate) fn shrink_workers(draft: &mut Draft) {
     }
 }
 
-/// A host has an instance of the VM and is heard of: its operation can be worked on. Otherwise it gives its
-/// worker back until it can.
+/// Marks the VM's operation as ready if its instance is on a reachable host. Otherwise the operation returns to the
+/// queue and frees its worker.
 pub(crate) fn begin(draft: &mut Draft, vm: VmId) {
     let state = draft.state();
     let Some(operation) = lifecycle::current(draft, vm) else { return };
@@ -279,15 +278,15 @@ pub(crate) fn begin(draft: &mut Draft, vm: VmId) {
     let known = |instance: Option<&Arc<Instance>>| {
         instance.is_some_and(|instance| state.is_reachable(instance))
     };
-    // Of what is deleted, whatever is left is to go.
+    // A delete can also proceed with only the migration's other instance.
     let spare = operation.kind == Kind::Delete && known(state.spare_of(vm));
     let instance = state.instance_of(vm);
     let ready = spare || known(instance);
-    // Also when its machine has ended: the provider is asked all the same.
+    // Even if the machine has ended: the call still goes to the provider.
     let host = instance.and_then(|instance| state.hosts.get(&instance.host));
     let rented = host.is_some_and(|host| host.zone().is_some());
     let mut next = Operation { ready, rented, ..Operation::clone(&operation) };
-    // What needed no worker has none to go on with elsewhere.
+    // An operation that ran without a worker must queue for one once its VM is no longer rented.
     if next.status == Status::Running && (!ready || operation.rented && !rented) {
         next.status = Status::Queued;
     }

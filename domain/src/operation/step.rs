@@ -1,31 +1,31 @@
-//! The names of all steps of all kinds, as they are recorded with their times.
+//! The steps of all kinds of operation. An operation records when it began each.
 
 use serde::{Deserialize, Serialize};
 
 use super::{Kind, Operation, Status, migration};
 use crate::{State, instance::Phase, variants::variants};
 
-/// Names a step.
+/// The name of a step.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[derive(strum::IntoStaticStr)]
 #[strum(serialize_all = "snake_case")]
 pub enum StepName {
-    /// A host is looked for.
+    /// A host is chosen.
     Place,
-    /// Disks and a definition are made.
+    /// Disks and a definition are created.
     Prepare,
     /// The guest is started.
     Start,
-    /// The guest is asked to end.
+    /// The guest is asked to shut down.
     ShutDown,
     /// The guest's power is cut.
     Kill,
     /// The guest restarts.
     Reboot,
-    /// The guest is to stand still.
+    /// The guest is paused.
     Pause,
-    /// The guest is to go on.
+    /// The guest is resumed.
     Resume,
     /// The instances are removed.
     Release,
@@ -41,13 +41,13 @@ pub enum StepName {
     Empty,
     /// Guests come back to a host.
     Return,
-    /// A driver is asked.
+    /// A driver is probed.
     Ask,
-    /// People are told.
+    /// Notifications are sent.
     Tell,
-    /// The disks and cards of the instance are changed.
+    /// The instance's disks and NICs are changed.
     Reconfigure,
-    /// Each VM does it.
+    /// The action is applied to each VM of a batch.
     Each,
 }
 
@@ -65,7 +65,7 @@ impl From<migration::Step> for StepName {
     }
 }
 
-/// The step that an operation is at, by the phase of its VM's instance.
+/// The current step of an operation, derived from the phase of its VM's instance.
 fn of(operation: &Operation, phase: impl FnOnce() -> Option<Phase>) -> StepName {
     if let Some(migration) = &operation.migration {
         return migration.step.into();
@@ -97,8 +97,8 @@ fn of(operation: &Operation, phase: impl FnOnce() -> Option<Phase>) -> StepName 
     }
 }
 
-/// The step that an operation has come to since one was noted. One that waits for a worker is at none yet; a host is looked
-/// for before.
+/// The current step, if it differs from the last recorded one. A queued operation is at no step, except for placement,
+/// which needs no worker.
 pub(super) fn next(
     operation: &Operation,
     phase: impl FnOnce() -> Option<Phase>,
@@ -108,7 +108,7 @@ pub(super) fn next(
     (begun && operation.steps.last().is_none_or(|(last, _)| *last != step)).then_some(step)
 }
 
-/// The same operation with the step noted that it is at.
+/// Returns the operation with its current step recorded.
 pub(super) fn noted(state: &State, operation: Operation, wall_ms: u64) -> Operation {
     let instance = || state.instance_of(operation.vm()?);
     match next(&operation, || instance().map(|instance| instance.phase)) {
@@ -118,7 +118,7 @@ pub(super) fn noted(state: &State, operation: Operation, wall_ms: u64) -> Operat
 }
 
 impl Operation {
-    /// The same, at a step; told once.
+    /// Records `step`, unless it is already the last one.
     pub(crate) fn at(mut self, step: StepName, wall_ms: u64) -> Operation {
         if self.steps.last().is_none_or(|(last, _)| *last != step) {
             self.steps.push((step, wall_ms));

@@ -1,4 +1,4 @@
-//! What a person may do with an operation that cannot go on by itself.
+//! Retrying, resuming and abandoning stuck operations.
 
 use std::sync::Arc;
 
@@ -16,7 +16,7 @@ use crate::{
     vm,
 };
 
-/// From its first step: an instance that could not be made is made once more.
+/// Retries from the first step: a failed instance is created again.
 pub(super) fn retry(draft: &mut Draft, id: OperationId) -> Result<(), Rejected> {
     let operation = stuck(draft, id)?;
     if let Some(vm) = operation.vm() {
@@ -25,7 +25,7 @@ pub(super) fn retry(draft: &mut Draft, id: OperationId) -> Result<(), Rejected> 
     resume(draft, id)
 }
 
-/// Where it is, with all its time and retries before it again.
+/// Resumes at the current step, with a new deadline and all its retries.
 pub(super) fn resume(draft: &mut Draft, id: OperationId) -> Result<(), Rejected> {
     let operation = stuck(draft, id)?;
     let state = draft.state();
@@ -44,11 +44,11 @@ pub(super) fn resume(draft: &mut Draft, id: OperationId) -> Result<(), Rejected>
     let ready = operation.host().is_some_and(|host| is_heard(draft, host));
     let (status, ready, migration) = match operation.migration.as_deref().cloned() {
         None => (Status::Queued, ready, None),
-        // It goes on, and needs no turn.
+        // Past the switch, it continues without queuing.
         Some(migration) if migration.step.is_past_switch() => {
             (Status::Running, ready, Some(Box::new(migration)))
         }
-        // The way back is begun anew.
+        // A migration back to the source starts over.
         Some(migration) => {
             let migration =
                 Migration { step: migration::Step::Reserve, progress: None, ..migration };
@@ -74,7 +74,7 @@ pub(super) fn resume(draft: &mut Draft, id: OperationId) -> Result<(), Rejected>
     Ok(())
 }
 
-/// What was wanted before is wanted again, and nobody waits for it.
+/// Restores the previous desired state. No operation tracks that change.
 pub(super) fn abandon(draft: &mut Draft, id: OperationId) -> Result<(), Rejected> {
     let operation = stuck(draft, id)?;
     if operation.kind == Kind::Delete {
@@ -109,7 +109,7 @@ pub(super) fn abandon(draft: &mut Draft, id: OperationId) -> Result<(), Rejected
     Ok(())
 }
 
-/// Whether what was asked is so by now: its host has gone on trying.
+/// Whether the goal has been reached since: the host keeps trying while the operation is stuck.
 fn has_come_about(draft: &Draft, operation: &Operation) -> bool {
     let state = draft.state();
     let Some(vm) = operation.vm() else { return false };
@@ -139,7 +139,7 @@ pub(super) fn resumable(draft: &Draft, id: OperationId) -> Option<Operation> {
     operation.filter(|operation| !state.has(Feature::OneStuckOperation) || is_newest(operation))
 }
 
-/// The operation, if it is stuck and nothing else was asked of its VM since.
+/// Returns the operation if it is stuck and its VM has had no other request since.
 fn stuck(draft: &Draft, id: OperationId) -> Result<Operation, Rejected> {
     let state = draft.state();
     let operation =

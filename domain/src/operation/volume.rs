@@ -1,4 +1,4 @@
-//! The operations that move disks. They need no worker: a host copies a few at a time.
+//! Operations that move disks. They need no worker: each host limits its own concurrent copies.
 
 use super::{Kind, Operation, Status, StepName, Subject, lifecycle, open};
 use crate::{
@@ -12,7 +12,7 @@ use crate::{
     volume::Volume,
 };
 
-/// The new operation `id` that moves a volume.
+/// Builds the operation `id` that moves a volume.
 pub(crate) fn open_move(
     draft: &Draft,
     id: OperationId,
@@ -24,7 +24,7 @@ pub(crate) fn open_move(
     Ok(begun(draft, open::open_of(draft, id, kind, class, subject, None)?))
 }
 
-/// The new operation `id` that moves disks of a VM, which is busy with it.
+/// Builds the operation `id` that moves disks of a VM and keeps that VM busy.
 pub(crate) fn open_move_for(
     draft: &Draft,
     id: OperationId,
@@ -38,10 +38,10 @@ fn begun(draft: &Draft, opened: Operation) -> Operation {
     Operation { status: Status::Running, ready: true, ..opened }
 }
 
-/// Notes how far the copying is, and ends the operation with it.
+/// Records the progress of a copy, and ends the operation when the copy ends.
 pub(crate) fn copied(draft: &mut Draft, id: OperationId, copied: Copied) {
     let Some(old) = draft.state().operations.get(&id).cloned() else { return };
-    // Something stronger may have taken its place while the copy went on.
+    // Another operation may have superseded it during the copy.
     if old.status.is_final() {
         return;
     }
@@ -52,7 +52,7 @@ pub(crate) fn copied(draft: &mut Draft, id: OperationId, copied: Copied) {
         }
         Copied::Whole => match old.vm().and_then(|vm| draft.state().vms.get(&vm)) {
             None => lifecycle::end(draft, id, Status::Done, String::new()),
-            // Its host is still to note where the disks are from now on.
+            // The VM's host must still apply the disks' new location.
             Some(vm) => {
                 let changes = vm.changes;
                 draft.put(Operation { changes, message: String::new(), ..Operation::clone(&old) });

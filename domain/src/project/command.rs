@@ -1,4 +1,4 @@
-//! What may be asked of projects.
+//! Commands that create, update and delete projects.
 
 use serde::{Deserialize, Serialize};
 
@@ -10,7 +10,7 @@ use crate::{
     resource::{Facts, ResourceCommand},
 };
 
-/// What may be asked of projects.
+/// A command about a project.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 #[expect(
@@ -18,12 +18,12 @@ use crate::{
     reason = "projects are seldom changed, and a command lives for a moment"
 )]
 pub enum ProjectCommand {
-    /// Make one.
+    /// Create a project.
     Create {
         /// Its name.
         name: Name,
     },
-    /// Change what it may use; what is absent stays. Since protocol 5.
+    /// Change what it may use. Fields that are `None` stay unchanged. Since protocol 5.
     Update {
         /// Its name.
         name: Name,
@@ -36,7 +36,7 @@ pub enum ProjectCommand {
         /// The revision that the change is based on.
         etag: Option<Revision>,
     },
-    /// Remove an empty one.
+    /// Delete an empty project.
     Delete {
         /// Its name.
         name: Name,

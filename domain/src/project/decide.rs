@@ -1,4 +1,4 @@
-//! The rules of projects.
+//! Handlers of project commands.
 
 use super::{Project, ProjectCommand, existing, make};
 use crate::{
@@ -11,7 +11,6 @@ use crate::{
     table::Resource,
 };
 
-/// Decides about projects.
 pub(super) fn decide(draft: &mut Draft, command: ProjectCommand) -> Result<(), Rejected> {
     match command {
         ProjectCommand::Create { name } => {
@@ -56,7 +55,7 @@ fn delete(draft: &mut Draft, name: Name) -> Result<(), Rejected> {
     }
     draft.reply_object(Project::KIND, &name);
     draft.delete::<Project>(name.clone());
-    // Who had a role in it has none in another that gets its name.
+    // Roles in this project must not carry over to a later one with the same name.
     draft.then(Consequence::ProjectGone(name));
     Ok(())
 }

@@ -1,4 +1,4 @@
-//! What a project's own people may name in the specs of its VMs.
+//! The infrastructure that a project's members may use in their VM specs.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -13,8 +13,8 @@ use crate::{
     rental::Allowance, table::Resource,
 };
 
-/// What of the hosts a spec may name whose author has a role in the project only. Who has a role in the cluster may
-/// name all of it.
+/// The infrastructure that callers with only a project role may name in a spec. Callers with a cluster role may name
+/// anything.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Offers {
@@ -31,7 +31,7 @@ pub struct Offers {
 }
 
 impl Offers {
-    /// Whether there is nothing in it.
+    /// Whether nothing is offered.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         let Offers { bridges, pools, host_labels, providers } = self;
@@ -39,7 +39,7 @@ impl Offers {
     }
 }
 
-/// What VMs of `project` may use if the author of the draft asks for it; none is everything.
+/// The offers of `project` that restrict the command's author. `None`: unrestricted.
 pub(crate) fn offers<'a>(draft: &'a Draft, project: &Name) -> Result<Option<&'a Offers>, Rejected> {
     let state = draft.state();
     let row = state.projects.get(project);
@@ -47,7 +47,7 @@ pub(crate) fn offers<'a>(draft: &'a Draft, project: &Name) -> Result<Option<&'a 
     Ok(is_member(draft).then_some(&row.offers))
 }
 
-/// A provider was deleted. Another one that gets its name is not offered to anybody yet.
+/// Removes a deleted provider from all offers, so that a later one with the same name is not offered by accident.
 pub(crate) fn forget_provider(draft: &mut Draft, provider: &Name) {
     let has_it = |project: &&Arc<Project>| project.offers.providers.contains_key(provider);
     let projects: Vec<_> = draft.state().projects.values().filter(has_it).cloned().collect();
@@ -58,7 +58,7 @@ pub(crate) fn forget_provider(draft: &mut Draft, provider: &Name) {
     }
 }
 
-/// Whether the author of the draft has a role in one project only.
+/// Whether the command's author has a role in one project only.
 pub(super) fn is_member(draft: &Draft) -> bool {
     match draft.principal() {
         Principal::Credential(id) => {

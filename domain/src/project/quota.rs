@@ -1,5 +1,5 @@
-//! The most that a project may use. What would use more is refused in its own entry; what a project has already is
-//! never taken from it, whatever the quota.
+//! Project quotas. A command that would exceed one is refused when it is applied. Lowering a quota never takes away
+//! what a project already has.
 
 use serde::{Deserialize, Serialize};
 
@@ -14,7 +14,7 @@ use crate::{
     volume::Volume,
 };
 
-/// The most that a project may use of each resource; none is as much as there is.
+/// A project's limit for each resource. `None`: unlimited.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Quota {
@@ -42,7 +42,7 @@ impl Quota {
         *self == Quota::default()
     }
 
-    /// Each limit that is exceeded once `project` uses `then` instead of `now`, and was not by as much before.
+    /// Refuses a change in usage from `now` to `then` if any amount grows and ends up above its limit.
     fn check(self, project: &Name, now: Usage, then: Usage) -> Result<(), Rejected> {
         let amounts = [
             ("VMs", self.vms, now.vms, then.vms),
@@ -67,7 +67,7 @@ impl Quota {
     }
 }
 
-/// Refuses a VM that is to be like this if its project would use too much.
+/// Refuses a new or changed VM that would exceed its project's quota.
 pub(crate) fn room_for_vm(state: &State, vm: &Vm) -> Result<(), Rejected> {
     let Some(quota) = limited(state, &vm.project) else { return Ok(()) };
     let (now, booked) = (state.usage_of(&vm.project), state.booked(vm.id));
@@ -75,7 +75,7 @@ pub(crate) fn room_for_vm(state: &State, vm: &Vm) -> Result<(), Rejected> {
     quota.check(&vm.project, now, now.minus(old).plus(Usage::of(vm, booked)))
 }
 
-/// Refuses a volume that is to be like this if its project would use too much.
+/// Refuses a new or changed volume that would exceed its project's quota.
 pub(crate) fn room_for_volume(state: &State, volume: &Volume) -> Result<(), Rejected> {
     let Some(quota) = limited(state, &volume.project) else { return Ok(()) };
     let now = state.usage_of(&volume.project);
@@ -100,11 +100,11 @@ pub(crate) fn room_for_operation(
         | Kind::Rollback
         | Kind::Attach
         | Kind::Detach => true,
-        // What frees resources, and what keeps VMs running.
+        // These free resources or keep VMs running.
         Kind::Kill | Kind::Delete | Kind::Migrate | Kind::Move | Kind::Failover => false,
-        // They are of no project.
+        // These belong to no project.
         Kind::Drain | Kind::Restore | Kind::Probe | Kind::Notify => false,
-        // Its parts count.
+        // Its children are counted instead.
         Kind::Batch => false,
     };
     let Some(quota) = limited(state, project).filter(|_| grows) else { return Ok(()) };

@@ -1,4 +1,5 @@
-//! What projects use. It is an index over the rows of VMs, instances and operations, so that it cannot drift from them.
+//! Resource usage by project. It is an index over the rows of VMs, instances and operations, so it cannot drift from
+//! them.
 
 use crate::{
     State,
@@ -12,7 +13,7 @@ use crate::{
     volume::Volume,
 };
 
-/// What a project uses.
+/// The resources that count against a project's quota.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Usage {
     /// VMs, until they are deleted.
@@ -30,8 +31,8 @@ pub struct Usage {
 const ONE_OPERATION: Usage = Usage { vms: 0, vcpus: 0, memory_mib: 0, disk_mib: 0, operations: 1 };
 
 impl Usage {
-    /// What a VM uses whose instance has booked this much. A VM that was made smaller goes on with what it had until
-    /// it starts anew. Its disks lie all on its host or all in a pool; while they move, they count once.
+    /// The usage of a VM, given the capacity allocated to its instance. A VM that was made smaller keeps its old size
+    /// until it restarts. Its disks are either all on its host or all in a pool, and count once during a move.
     pub(super) fn of(vm: &Vm, booked: Capacity) -> Usage {
         let takes = vm.needs().at_least(booked);
         Usage {
@@ -43,7 +44,7 @@ impl Usage {
         }
     }
 
-    /// What a volume uses, whoever has it.
+    /// The usage of a volume, attached or not.
     pub(super) fn of_volume(volume: &Volume) -> Usage {
         Usage { disk_mib: volume.size_mib.into(), ..Usage::default() }
     }
@@ -69,13 +70,13 @@ impl Amount for Usage {
 }
 
 impl State {
-    /// What a project uses.
+    /// The current usage of a project.
     #[must_use]
     pub fn usage_of(&self, project: &Name) -> Usage {
         self.indexes.usage.of(project)
     }
 
-    /// What the VM's instance has booked.
+    /// The capacity allocated to the VM's instance.
     pub(super) fn booked(&self, vm: VmId) -> Capacity {
         self.instance_of(vm).map(|instance| instance.booked).unwrap_or_default()
     }
@@ -92,7 +93,7 @@ pub(crate) fn vm_changed(state: &mut State, old: Option<&Vm>, new: Option<&Vm>) 
     state.indexes.usage.shift(old.map(uses), new.map(uses));
 }
 
-/// Counts a VM whose instance had booked so much.
+/// Updates the usage of a VM whose instance had the allocation `old`.
 pub(crate) fn booking_changed(state: &mut State, vm: VmId, old: Capacity) {
     let new = state.booked(vm);
     if old == new {
@@ -103,7 +104,7 @@ pub(crate) fn booking_changed(state: &mut State, vm: VmId, old: Capacity) {
     state.indexes.usage.shift(uses(old), uses(new));
 }
 
-/// What a VM had booked before the row `old` changed, while the index of instances is still as it was.
+/// A VM's allocation before the row `old` changed. Call it before the instance index is updated.
 pub(crate) fn booked_before(state: &State, vm: VmId, old: Option<&Instance>) -> Capacity {
     let Some(active) = state.indexes.instances_by_vm.get(&vm) else { return Capacity::default() };
     let changed = old.filter(|old| *active == old.id);

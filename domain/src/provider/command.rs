@@ -1,4 +1,4 @@
-//! What may be asked of providers.
+//! Commands about providers, and nodes' reports about them.
 
 use serde::{Deserialize, Serialize};
 
@@ -28,11 +28,11 @@ pub struct NewZone {
     pub zone: String,
 }
 
-/// What may be asked of providers. Since protocol 5, unless a variant says otherwise.
+/// A command about a provider. Since protocol 5, unless a variant says otherwise.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub enum ProviderCommand {
-    /// Add an account. A node has tried its credentials, and asked which zones there are.
+    /// Add an account. The proposing node has checked its credentials and listed its zones.
     Create {
         /// The new provider's id, minted by the proposer.
         provider: ProviderId,
@@ -51,7 +51,7 @@ pub enum ProviderCommand {
         /// Its zones.
         zones: Vec<NewZone>,
     },
-    /// Change its limit or its credentials; what is absent stays.
+    /// Change its limit or credentials. Fields that are `None` stay unchanged.
     Update {
         /// The provider.
         provider: ProviderId,
@@ -62,7 +62,7 @@ pub enum ProviderCommand {
         /// The revision that the change is based on.
         etag: Option<Revision>,
     },
-    /// Say what an image is called in a region; without a name it is not there.
+    /// Set or remove the provider's name for an image in a region.
     MapImage {
         /// The provider.
         provider: ProviderId,
@@ -70,17 +70,17 @@ pub enum ProviderCommand {
         region: String,
         /// The image.
         image: ImageId,
-        /// What it is called there.
+        /// The provider's name for it. `None` removes the mapping.
         called: Option<String>,
     },
-    /// Add this to all list prices, percent; 0 takes it back.
+    /// Adjust all list prices by a percentage; 0 removes the adjustment.
     AdjustPrices {
         /// The provider.
         provider: ProviderId,
         /// See [`Prices::percent`](super::Prices::percent).
         percent: i32,
     },
-    /// Say what a machine type costs, whatever the list says; without a price the list is right again.
+    /// Override the price of a machine type. Without a price, the list price applies again.
     SetPrice {
         /// The provider.
         provider: ProviderId,
@@ -91,19 +91,19 @@ pub enum ProviderCommand {
         /// See [`Prices::set`](super::Prices::set).
         price_micros_per_hour: Option<u64>,
     },
-    /// Choose the currency of all prices and limits, or say anew what a US dollar costs in it.
+    /// Set the currency of all prices and limits, or update its exchange rate to the US dollar.
     SetCurrency {
         /// See [`Currency::code`](super::Currency::code).
         code: String,
         /// See [`Currency::dollar_micros`](super::Currency::dollar_micros).
         dollar_micros: u64,
     },
-    /// A person has confirmed that no other cluster uses the account.
+    /// An admin confirms that no other cluster uses the account.
     Confirm {
         /// The provider.
         provider: ProviderId,
     },
-    /// Forget an account in which no VM has a machine, but for those that are being deleted.
+    /// Remove an account. Only VMs that are being deleted may still have machines in it.
     Delete {
         /// The provider.
         provider: ProviderId,
@@ -122,11 +122,11 @@ pub enum ProviderCommand {
         /// See [`Region::priced_wall_ms`](crate::region::Region::priced_wall_ms).
         priced_wall_ms: u64,
     },
-    /// The cloud refuses the credentials, for this reason, or takes them again.
+    /// A node's report that the cloud refuses the credentials, or accepts them again.
     Refused {
         /// The provider.
         provider: ProviderId,
-        /// Why.
+        /// The cloud's reason. `None`: it accepts them again.
         why: Option<String>,
     },
     /// The machine types of a region cannot be read. Since protocol 6.

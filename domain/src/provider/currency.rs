@@ -1,5 +1,5 @@
-//! The currency in which the cluster reckons. All prices and limits are in it but the list prices of clouds: these are in US
-//! dollars, and a person says what one costs.
+//! The cluster's currency, used for all prices and limits. Only clouds' list prices are in US dollars; an admin sets
+//! the exchange rate.
 
 use std::sync::Arc;
 
@@ -12,20 +12,20 @@ use crate::{
     table::Resource,
 };
 
-/// Millionths of a unit.
+/// One unit of a currency, in millionths.
 const ONE: u64 = 1_000_000;
-/// The currency of list prices, and the cluster's own until a person chooses another one.
+/// The currency of list prices, and the cluster's default.
 const DOLLAR: &str = "USD";
 
-/// The currency that a person has chosen. There is one at most.
+/// The currency that an admin has chosen. The table has at most one row.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Currency {
-    /// Its code by ISO 4217: `EUR`.
+    /// Its ISO 4217 code, such as `EUR`.
     pub code: String,
-    /// What a US dollar costs, millionths of the currency.
+    /// The price of one US dollar, millionths of the currency.
     pub dollar_micros: u64,
-    /// When a person said so, Unix milliseconds.
+    /// When an admin set the rate, Unix milliseconds.
     pub rated_wall_ms: u64,
     /// The entry that changed it last.
     pub revision: Revision,
@@ -62,8 +62,8 @@ impl State {
 }
 
 impl Currency {
-    /// What a price in US dollars is in this currency, both in millionths. It is rounded up: a known price never becomes 0,
-    /// which is an unknown one.
+    /// Converts a price from US dollars to this currency, both in millionths. Rounds up, because 0 means an unknown
+    /// price.
     #[must_use]
     pub fn of_dollars(&self, micros: u64) -> u64 {
         let price = (u128::from(micros) * u128::from(self.dollar_micros)).div_ceil(ONE.into());
@@ -71,8 +71,8 @@ impl Currency {
     }
 }
 
-/// Chooses the currency, or says anew what a US dollar costs in it. What people have entered is not converted, so another
-/// currency can be chosen only while there is no price or limit.
+/// Sets the currency or updates its exchange rate. Amounts that users entered are not converted, so the currency can
+/// change only while there are no prices or limits.
 pub(super) fn set(draft: &mut Draft, code: String, dollar_micros: u64) -> Result<(), Rejected> {
     let mut violations = Vec::new();
     if code.len() != 3 || !code.bytes().all(|byte| byte.is_ascii_uppercase()) {
@@ -102,7 +102,7 @@ pub(super) fn set(draft: &mut Draft, code: String, dollar_micros: u64) -> Result
     Ok(())
 }
 
-/// Who has prices or limits in the cluster's currency.
+/// Names an object that has prices or limits in the cluster's currency, if any.
 fn user(state: &State) -> Option<String> {
     let provider = state.providers_by_name().next().map(|row| format!("provider {}", row.name));
     let project = || state.projects.values().find(|row| !row.offers.providers.is_empty());

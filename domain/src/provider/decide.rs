@@ -1,4 +1,4 @@
-//! The rules of providers.
+//! Handlers of provider commands.
 
 use std::sync::Arc;
 
@@ -14,7 +14,6 @@ use crate::{
     table::Resource,
 };
 
-/// Decides about providers.
 pub(super) fn decide(draft: &mut Draft, command: ProviderCommand) -> Result<(), Rejected> {
     match command {
         ProviderCommand::Create {
@@ -80,7 +79,7 @@ pub(super) fn decide(draft: &mut Draft, command: ProviderCommand) -> Result<(), 
         ProviderCommand::Refused { provider, why } => {
             let old = existing(draft.state(), provider)?;
             let refusal = why.as_deref().map(limit::clip);
-            // Several requests are refused at one moment, each in words of its own: the first are kept.
+            // Concurrent requests are refused with different messages. Keep the first.
             if old.refusal.is_some() != refusal.is_some() {
                 let new = Provider { refusal, ..Provider::clone(old) };
                 draft.put(new);
@@ -120,7 +119,8 @@ fn create(draft: &mut Draft, row: Provider, zones: Vec<NewZone>) -> Result<(), R
     for zone in &zones {
         let other = state.hosts.values().find_map(|host| {
             let other = state.providers.get(&host.zone()?.provider)?;
-            // One account may be reached by several URLs. Each provider would delete the machines of the other as nobody's.
+            // Ignore the endpoint: one account may have several URLs. Two providers for it would delete each other's
+            // machines as orphans.
             let same = other.kind == row.kind
                 && other.account == row.account
                 && host.zone()?.region == zone.region;
@@ -198,7 +198,7 @@ fn set_price(
     let refuse =
         |field: &str, message: String| Rejected::unless_empty(vec![Violation::new(field, message)]);
     let Some(price) = price else {
-        // Also for what the provider has no more.
+        // Allowed even if the provider no longer has the machine type.
         new.prices.set.entry(region).or_default().remove(&machine);
         new.prices.set.retain(|_, machines| !machines.is_empty());
         put(draft, new);

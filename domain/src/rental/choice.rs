@@ -10,7 +10,7 @@ use crate::{
     vm::Vm,
 };
 
-/// What is decided by.
+/// The inputs for choosing a machine.
 struct Terms<'a> {
     vm: &'a Vm,
     rent: &'a Rent,
@@ -18,20 +18,19 @@ struct Terms<'a> {
     provider: &'a Provider,
     currency: &'a Currency,
     allowance: Allowance,
-    /// What the project and all others rent from the provider, without this VM.
+    /// Current spending at the provider by the project, and below in total, without this VM.
     project: Spend,
     all: Spend,
-    /// The least disk that a type must have, MiB: the disk of the VM's machine cannot shrink.
+    /// The minimum disk size of a type, MiB: the disk of the VM's machine cannot shrink.
     disk_mib: u32,
     now_ms: u64,
 }
 
 impl State {
-    /// The machine that `vm` would get in a zone: the cheapest that is large enough and allowed. Otherwise why it gets
-    /// none, worded to follow a count of hosts.
+    /// The machine that `vm` would get in a zone: the cheapest that is large enough and allowed.
     ///
     /// # Errors
-    /// That reason.
+    /// If there is none. The reason is worded to follow a count of hosts, as in "3 without known prices".
     pub fn rental(&self, vm: &Vm, host: &Host) -> Result<Rental, String> {
         let zone = host.zone().ok_or("not rented")?;
         let rent = vm.spec.rent.as_ref();
@@ -59,7 +58,7 @@ impl State {
             true if self.instance_of(vm.id).is_some_and(|instance| instance.host != host.id) => {
                 return Err("not where the adopted machine is".to_owned());
             }
-            // Its disks were there before.
+            // An adopted machine already has its disks, and needs no mapped image.
             true => image.name.to_string(),
             false => provider.image_in(&zone.region, image).ok_or_else(|| {
                 format!("without image {} (see `novacron provider map-image`)", image.name)
@@ -100,7 +99,7 @@ impl State {
 }
 
 impl Terms<'_> {
-    /// The cheapest of the offers that nothing speaks against, after its price.
+    /// The cheapest acceptable offer, with its price.
     fn cheapest<'a>(&self, offers: &'a [Offer]) -> Result<(u64, &'a Offer), String> {
         let (prices, region) = (&self.provider.prices, &self.zone.region);
         let price = |offer| match self.rent.spot {
@@ -110,13 +109,13 @@ impl Terms<'_> {
         let fit = offers.iter().filter(|offer| self.is_fit(offer));
         let fit = fit.map(|offer| (price(offer), offer)).filter(|(price, _)| *price > 0);
         let mut fit: Vec<_> = fit.collect();
-        // Their own order is that of list prices.
+        // Sort by actual price; the offers are in order of list price.
         fit.sort_unstable();
         let mut why = None;
         for (price, offer) in fit {
             match self.refusal(price, offer) {
                 None => return Ok((price, offer)),
-                // That of the cheapest says most.
+                // Keep the cheapest offer's reason, which is the most useful.
                 Some(refusal) => drop(why.get_or_insert(refusal)),
             }
         }

@@ -1,4 +1,4 @@
-//! What a machine costs that is there already, and is to be a VM's as if it had been rented for it.
+//! Prices of machines that already exist. When a VM adopts one, it counts as rented for that VM.
 
 use std::{collections::BTreeMap, sync::Arc};
 
@@ -11,8 +11,8 @@ use crate::{
 };
 
 impl State {
-    /// The offer that a machine of this type is, after its price; none if that is not known. Where machines have any size,
-    /// named like `3x5000`, it is the cheapest offer that is as large.
+    /// The price and offer for a machine type; `None` if unknown. At providers with arbitrary sizes, named like
+    /// `3x5000`, it is the cheapest offer that is at least as large.
     #[must_use]
     pub fn offer_like(&self, host: &Host, machine: &str) -> Option<(u64, &Offer)> {
         let zone = host.zone()?;
@@ -31,10 +31,10 @@ impl State {
         as_large.map(|offer| (price(offer), offer)).filter(known).min()
     }
 
-    /// The rental of a machine that `vm` is to have as it is there. What may be spent counts as for one that is rented.
+    /// Builds the rental for an existing machine that `vm` adopts. The usual spending limits apply.
     ///
     /// # Errors
-    /// Why the VM may not have it, worded to follow a count of hosts.
+    /// If the VM may not have the machine. The reason is worded to follow a count of hosts.
     pub(crate) fn rental_of(&self, vm: &Vm, host: &Host, machine: &str) -> Result<Rental, String> {
         let unpriced = || format!("without a price for {machine} (see `novacron price set`)");
         let (_, offer) = self.offer_like(host, machine).ok_or_else(unpriced)?;
@@ -46,7 +46,7 @@ impl State {
     }
 }
 
-/// The zone as if the provider had not run out of anything: nothing is asked of it.
+/// Returns the zone without its shortages, which do not matter because no new machine is requested.
 fn open(host: &Host) -> Host {
     let mut host = host.clone();
     if let Kind::Rented(zone) = &mut host.kind {
@@ -55,7 +55,8 @@ fn open(host: &Host) -> Host {
     host
 }
 
-/// Virtual CPUs and memory in MiB by the name of a size. Where machines have any size, the offers are named like that too.
+/// Parses a size such as `3x5000` into vCPUs and memory in MiB. Only for providers with arbitrary sizes, recognized by
+/// offers with such names.
 fn size(offers: &[Offer], machine: &str) -> Option<(u32, u32)> {
     let mut names =
         offers.iter().map(|it| (&it.machine, format!("{}x{}", it.vcpus, it.memory_mib)));

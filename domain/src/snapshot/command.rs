@@ -1,4 +1,4 @@
-//! What may be asked of snapshots.
+//! Commands that take, delete and roll back to snapshots.
 
 use serde::{Deserialize, Serialize};
 
@@ -13,11 +13,11 @@ use crate::{
     table::Resource,
 };
 
-/// What may be asked of snapshots. Since protocol 5.
+/// A command about a snapshot. Since protocol 5.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub enum SnapshotCommand {
-    /// Take one.
+    /// Take a snapshot.
     Create {
         /// The VM.
         vm: VmId,
@@ -28,14 +28,14 @@ pub enum SnapshotCommand {
         /// The operation's id.
         operation: OperationId,
     },
-    /// Do without it.
+    /// Delete a snapshot.
     Delete {
         /// The VM.
         vm: VmId,
         /// The snapshot's name.
         name: Name,
     },
-    /// Have the VM's disks go back to it.
+    /// Roll the VM's disks back to a snapshot.
     RollBack {
         /// The VM.
         vm: VmId,

@@ -1,4 +1,4 @@
-//! The rules of snapshots.
+//! Handlers of snapshot commands.
 
 use std::{collections::BTreeSet, sync::Arc};
 
@@ -18,7 +18,6 @@ use crate::{
     vm::{self, Failover, Vm},
 };
 
-/// Decides about snapshots.
 pub(super) fn decide(draft: &mut Draft, command: SnapshotCommand) -> Result<(), Rejected> {
     match command {
         SnapshotCommand::Create { vm, name, must_freeze, operation } => {
@@ -93,7 +92,7 @@ fn roll_back(
     }
     room(draft, &vm)?;
     let opened = operation::open(draft, operation, Kind::Rollback, &vm)?;
-    // What is there now stays for a while: it may have been the wrong snapshot.
+    // Keep the current data for a while, in case the user chose the wrong snapshot.
     let replaced = Layer::begun(draft.revision());
     let until_ms = draft.state().now_ms + limit::REPLACED_KEPT_MS;
     let kept = Snapshot::of(draft, &vm, free_name(draft.state(), id), replaced);
@@ -107,7 +106,7 @@ fn roll_back(
 }
 
 impl Snapshot {
-    /// One that is to be taken with the next change of the VM's disks.
+    /// Builds a snapshot that the VM's next disk change will take.
     fn of(draft: &Draft, vm: &Vm, name: Name, layer: Layer) -> Snapshot {
         let state = draft.state();
         let volumes = state.has(Feature::SnapshotVolumes).then(|| state.volumes_staying(vm.id));
@@ -168,7 +167,7 @@ fn existing(state: &State, vm: &Vm, name: &Name) -> Result<Arc<Snapshot>, Reject
     found.cloned().ok_or_else(|| Rejected::not_found("snapshot", name))
 }
 
-/// A name for what a way back replaces.
+/// An unused name for the snapshot of the data that a rollback replaces.
 fn free_name(state: &State, vm: VmId) -> Name {
     let names = (1..).filter_map(|number: u32| Name::new(&format!("replaced-{number}")).ok());
     let mut free = names.filter(|name| !state.snapshots.contains_key(&(vm, name.clone())));
@@ -192,7 +191,7 @@ pub(crate) fn remove(draft: &mut Draft, snapshot: &Snapshot) {
     users.into_iter().for_each(|vm| draft.then(Consequence::Reconfigure(vm, None)));
 }
 
-/// Deletes snapshots whose time is over, a bounded number each time. One of a VM that is busy waits.
+/// Deletes expired snapshots, a bounded number per call. If the VM is busy, the deletion is retried later.
 pub(crate) fn expire(draft: &mut Draft) {
     for _ in 0..limit::BATCH_MAX {
         let state = draft.state();

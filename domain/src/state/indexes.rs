@@ -26,9 +26,9 @@ pub(crate) struct Indexes {
     pub(crate) vm_labels: LabelIndex,
     /// Deleted VMs whose disks are still in a pool.
     pub(crate) deleting_in_pools: OrdSet<VmId>,
-    /// The hardware addresses that were given out.
+    /// The allocated MAC addresses.
     pub(crate) macs: OrdSet<(Mac, VmId)>,
-    /// VMs that are still to be made from another VM's snapshot, by that.
+    /// Clones whose disks are not created yet, by source VM and snapshot layer.
     pub(crate) clones: OrdSet<(VmId, Layer, VmId)>,
     pub(crate) volume_names: ByName<(Name, Name), VolumeId>,
     pub(crate) volumes_by_vm: OrdSet<(VmId, VolumeId)>,
@@ -52,7 +52,7 @@ pub(crate) struct Indexes {
     pub(crate) rented: Sums<(ProviderId, Name), Spend>,
     pub(crate) operations_open: OrdSet<(u64, OperationId)>,
     pub(crate) operations_ended: OrdSet<(Revision, OperationId)>,
-    /// By the VMs that they are of.
+    /// Stuck operations, by VM.
     pub(crate) operations_stuck: OrdSet<(Option<VmId>, OperationId)>,
     pub(crate) locks_by_end: OrdSet<(u64, LockKey)>,
     pub(crate) operations_by_parent: OrdSet<(OperationId, OperationId)>,

@@ -1,5 +1,5 @@
-//! The state as a sequence of records, for snapshots and for the copy in sled. The secondary
-//! indexes are not written: they are made again from the rows.
+//! The state as a sequence of records, for snapshots and for the copy in sled. Secondary indexes are not written, but
+//! rebuilt from the rows.
 
 use std::sync::Arc;
 
@@ -22,7 +22,7 @@ use crate::{
     table::Row,
 };
 
-/// What the state has besides rows. The first record.
+/// The first record: the part of the state that is not rows.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Meta {
@@ -66,9 +66,9 @@ pub struct Meta {
     /// See [`State::untold`].
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub untold: Vec<VmId>,
-    /// The newest remembered request that is gone.
+    /// The log index of the newest evicted request.
     pub requests_floor: u64,
-    /// The newest event that is gone.
+    /// The revision of the newest evicted event.
     pub events_floor: Revision,
 }
 
@@ -79,7 +79,7 @@ pub(crate) fn is_zero<T: Default + PartialEq>(number: &T) -> bool {
 /// A piece of the state.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Record {
-    /// What is no row.
+    /// The part of the state that is not rows.
     Meta(Box<Meta>),
     /// A row.
     Row(Change),
@@ -89,7 +89,7 @@ pub enum Record {
     Event(Arc<Event>),
 }
 
-/// The records of a state, in the one order that makes equal states equal bytes.
+/// The records of a state in canonical order, so that equal states encode to equal bytes.
 pub struct Records<'a>(Box<dyn Iterator<Item = Record> + Send + 'a>);
 
 impl Iterator for Records<'_> {
@@ -111,18 +111,18 @@ impl State {
     }
 }
 
-/// Why records are no state.
+/// Why a sequence of records is not a valid state.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum RecordError {
     /// The first record is not the meta record, or there are two.
     #[error("a state begins with exactly one meta record")]
     Meta,
-    /// The cluster has gone on to a protocol that this program does not understand.
+    /// The cluster uses a newer protocol than this program understands.
     #[error(
         "the cluster speaks protocol {0} and this program only {PROTOCOL_VERSION}; install the newer program"
     )]
     Newer(u32),
-    /// A row that was removed has no place in a state.
+    /// A record is a deletion, but a state consists only of existing rows.
     #[error("a removed row among the records: {0:?}")]
     Deleted(RowKey),
     /// A row appears twice.
@@ -140,10 +140,10 @@ pub struct Loader {
 }
 
 impl Loader {
-    /// Takes the next record.
+    /// Adds the next record.
     ///
     /// # Errors
-    /// [`RecordError`] when it cannot follow the ones before.
+    /// If it is out of order, a duplicate or a deletion, or if the state's protocol is too new.
     pub fn push(&mut self, record: Record) -> Result<(), RecordError> {
         match (&mut self.state, record) {
             (None, Record::Meta(meta)) if meta.protocol_version > PROTOCOL_VERSION => {
@@ -209,7 +209,7 @@ fn insert(state: &mut State, change: &Change) -> Result<(), RecordError> {
     Ok(())
 }
 
-/// An instance that was made from what its VM is to be shares it, as it did before the state was written.
+/// Makes a VM and its instance share one `Arc` of an equal spec, as they did before the state was written.
 fn share_spec(state: &mut State, id: VmId) {
     let (Some(vm), Some(instance)) = (state.vms.get(&id), state.instance_of(id)) else { return };
     if vm.spec == instance.spec && !Arc::ptr_eq(&vm.spec, &instance.spec) {

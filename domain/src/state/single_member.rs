@@ -1,5 +1,5 @@
-//! The state of a cluster that goes on with one node: after it lost its majority for good, or from a
-//! backup.
+//! Recovery and restore: the state of a cluster that continues with one node, after losing its majority permanently or
+//! from a backup.
 
 use super::State;
 use crate::{
@@ -16,29 +16,29 @@ use crate::{
     vm::Vm,
 };
 
-/// More changes of a VM's disks than its host can have done since a state was written.
+/// More disk changes than a host can have applied to one VM since the state was saved.
 const CHANGES_SINCE: u32 = 1 << 20;
 
-/// What the cluster goes on with.
+/// The node, epoch and credentials with which the cluster continues.
 #[derive(Clone, Debug)]
 pub struct Anew {
     /// Its only member.
     pub node: Node,
     /// The epoch; later than any before.
     pub epoch: u16,
-    /// Credentials beside those it has.
+    /// Credentials to add to the existing ones.
     pub credentials: Vec<Credential>,
     /// Join tokens.
     pub tokens: Vec<JoinToken>,
 }
 
 impl State {
-    /// The same cluster in a later epoch, with one node as its only member. What the others may still
-    /// do is refused from here on: every fence of this epoch is higher than any of theirs.
+    /// Returns the state in a later epoch, with one node as its only member. Every fence of this epoch is higher than
+    /// any that the former members hold, so their actions are refused from now on.
     ///
-    /// Nobody is known to have ended: the leases of the hosts are no more and will never lapse, since
-    /// those that are left behind may renew them among themselves. Join tokens are no more, since they
-    /// may have been used there.
+    /// No guest is known to have ended. The hosts' leases are dropped and never count as expired, because the former
+    /// members may still renew them among themselves. Existing join tokens are deleted, because they may have been used
+    /// there.
     #[must_use]
     pub fn alone(&self, anew: Anew, wall_ms: u64) -> State {
         let Anew { node, epoch, credentials, tokens } = anew;
@@ -61,7 +61,8 @@ impl State {
         for id in self.hosts.keys().copied() {
             host::lose(&mut draft, id);
             if let Some(host) = draft.state().hosts.get(&id) {
-                // What was known is known of another history, in which the host may have booted since.
+                // Discard the evidence and the fencing mode: they are from another history, and the host may have
+                // booted since.
                 let host = host.with(|machine| {
                     (machine.ended, machine.fencing) = (None, Fencing::None);
                 });
@@ -79,8 +80,9 @@ impl State {
     }
 }
 
-/// A host may have done more changes of a VM's disks than this state has asked for. What is asked for next gets a number
-/// above all of them, or it would count as done. The answer is how many the instance has done by the new count.
+/// Raises the VM's disk change count. The host may have applied more changes than this state knows of, so the next
+/// change needs a number above all of them, or it would count as done. Returns the instance's count in the new
+/// numbering.
 fn count_higher(draft: &mut Draft, instance: &Instance) -> u32 {
     let state = draft.state();
     let host = state.hosts.get(&instance.host);
@@ -93,6 +95,6 @@ fn count_higher(draft: &mut Draft, instance: &Instance) -> u32 {
     let (changes, is_done) = (vm.changes + CHANGES_SINCE, instance.changes >= vm.changes);
     let vm = Vm { changes, ..Vm::clone(vm) };
     draft.put(vm);
-    // What was still to be done then is done once more: it changes nothing that is so already.
+    // A change that was pending is applied again, which is idempotent.
     if is_done { changes } else { instance.changes }
 }

@@ -1,9 +1,9 @@
-//! Guests that were on a host before the cluster knew them: each becomes a VM where it is, and goes on.
+//! Adoption: a foreign guest becomes a VM on its current host, and keeps running.
 //!
-//! The VM, its instance and what they take are in one entry. What the host does afterwards can be repeated, and until its
-//! driver has taken the guest over, that is nobody's but its old owner's.
+//! One log entry creates the VM and its instance and allocates their capacity. The host's later steps are idempotent.
+//! Until its driver has taken the guest over, the guest belongs only to its previous owner.
 //!
-//! In a zone of a provider the guest has a machine that costs money. It counts as one that was rented for the VM.
+//! In a provider's zone, the guest's machine costs money, and counts as rented for the VM.
 
 use std::sync::Arc;
 
@@ -36,14 +36,14 @@ pub struct Adoption {
     pub project: Name,
     /// Its name, unique in the project.
     pub name: Name,
-    /// What it is to be like from its next start on. Its image has no files: its disks are there. In a zone it names the
-    /// type of the machine that is there, and the highest price for it.
+    /// Its spec, which applies from its next start. The image must have no files, since the disks exist. In a zone, the
+    /// spec names the existing machine's type and a price cap.
     pub spec: Arc<VmSpec>,
-    /// The hardware addresses of its cards, in their order; none in a zone, where nobody knows them.
+    /// The MAC addresses of its NICs, in order. Empty in a zone, where they are unknown.
     pub macs: Vec<Mac>,
-    /// What it was when somebody looked.
+    /// Its power state when it was inspected.
     pub desired: Desired,
-    /// Where it is.
+    /// The host on which it is.
     pub host: HostId,
     /// The new instance's id, minted by the proposer.
     pub instance: InstanceId,
@@ -58,7 +58,7 @@ pub(super) fn adopt(draft: &mut Draft, wanted: Adoption) -> Result<(), Rejected>
     create(draft, id, project, name, spec, desired != Desired::Stopped, operation)?;
     let vm = existing(draft, id, None)?;
     let macs = if machine.is_some() { vm.macs.clone() } else { macs };
-    // cloud-init would set the guest up anew.
+    // No seed: cloud-init would set the guest up again.
     let vm = Vm { macs, desired, adopted: true, seeded: false, ..vm };
     let state = draft.state();
     let there = state.hosts.get(&host).ok_or_else(|| Rejected::not_found(Host::KIND, host))?;
@@ -76,7 +76,7 @@ pub(super) fn adopt(draft: &mut Draft, wanted: Adoption) -> Result<(), Rejected>
     Ok(())
 }
 
-/// Takes the type of its machine out of a spec, if that is rented. The VM may get another one when its size changes.
+/// Separates the machine type from a spec, so that a later resize can choose another type.
 fn split(spec: &Arc<VmSpec>) -> (Arc<VmSpec>, Option<String>) {
     let Some(rent) = &spec.rent else { return (spec.clone(), None) };
     let rent = Some(Rent { machine: None, ..rent.clone() });
@@ -84,7 +84,7 @@ fn split(spec: &Arc<VmSpec>) -> (Arc<VmSpec>, Option<String>) {
     (Arc::new(VmSpec { rent, ..VmSpec::clone(spec) }), machine)
 }
 
-/// Refuses what cannot be so of a guest that is there.
+/// Refuses an adoption that does not fit an existing guest.
 fn check(draft: &Draft, wanted: &Adoption) -> Result<(), Rejected> {
     let (state, spec) = (draft.state(), &wanted.spec);
     if let Some(vm) = state.vms.get(&wanted.vm) {
@@ -104,10 +104,10 @@ fn check(draft: &Draft, wanted: &Adoption) -> Result<(), Rejected> {
     let image = state.image_in(&wanted.project, &spec.image);
     let message = format!("{} has files, and the guest has disks of its own", spec.image);
     must(image.is_none_or(|image| image.files.is_empty()), "spec.image", message);
-    // Not every provider tells it.
+    // Some providers do not report the disk size.
     let message = "must be the size of its disk".to_owned();
     must(spec.root_disk_mib > 0 || is_rented, "spec.root_disk_mib", message);
-    // The host's guard does not know it before its next start.
+    // The host's guard does not know the guest until its next start.
     let message = "must be stay: the guest and its disks are on this host".to_owned();
     must(spec.failover == Failover::Stay, "spec.failover", message);
     let message = "must be absent: its disks are on this host".to_owned();
@@ -133,12 +133,13 @@ fn check(draft: &Draft, wanted: &Adoption) -> Result<(), Rejected> {
     Rejected::unless_empty(violations)
 }
 
-/// The guest was taken over. It may have ended or been started since somebody looked, and stays as it is.
+/// Handles a completed adoption. The guest may have stopped or started since it was inspected, so its observed state
+/// becomes the desired state.
 pub(crate) fn adopted(draft: &mut Draft, id: VmId, observed: Observed) {
     let state = draft.state();
     let Some(vm) = state.vms.get(&id) else { return };
     let operation = vm.operation.and_then(|operation| state.operations.get(&operation));
-    // Somebody wants something else of it by now.
+    // A user has requested another state in the meantime.
     if operation.is_some_and(|operation| operation.kind != Kind::Create) {
         return;
     }

@@ -1,8 +1,7 @@
-//! Where a VM may be beside others: rules about VMs of its project, by their labels.
+//! Affinity and anti-affinity between the VMs of a project, selected by labels.
 //!
-//! A rule names a domain: the label of hosts that tells which of them fail together, such as `rack`. Without
-//! one each host is a domain of its own. To be apart goes both ways: a VM does not come to where one is that
-//! is to be apart from it.
+//! A rule names a failure domain: a host label such as `rack`. Without one, each host is its own domain. Anti-affinity
+//! is symmetric: a VM is not placed in the domain of another VM whose rule excludes it.
 
 use std::collections::BTreeMap;
 
@@ -19,7 +18,7 @@ use crate::{
     variants::variants,
 };
 
-/// Which of the possible hosts is best.
+/// How placement ranks the suitable hosts.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[derive(strum::IntoStaticStr)]
@@ -34,37 +33,37 @@ pub enum Scoring {
 
 variants!(Scoring: as_str);
 
-/// Where a VM is to be. It holds when the VM is placed or moves; what runs is not moved for it.
+/// Placement constraints. They apply when the VM is placed or migrated; a running VM is not moved to satisfy them.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct PlacementRules {
-    /// Labels that its host has.
+    /// Labels that its host must have.
     pub host_labels: Labels,
-    /// It is where VMs with these labels are, when there are any.
+    /// Affinity: it must share a domain with a VM that has these labels, if there is any.
     pub near: Labels,
-    /// It is not where VMs with these labels are.
+    /// Anti-affinity: it must not share a domain with VMs that have these labels.
     pub apart_from: Labels,
-    /// The label of hosts that `near` and `apart_from` speak of; the host itself when there is none.
+    /// The host label that defines domains for `near` and `apart_from`. `None`: each host is a domain.
     pub domain: Option<LabelKey>,
-    /// Which of the possible hosts is best.
+    /// How the suitable hosts are ranked.
     pub scoring: Scoring,
 }
 
 impl PlacementRules {
-    /// Whether it asks for nothing.
+    /// Whether no rule is set.
     #[must_use]
     pub fn is_default(&self) -> bool {
         *self == PlacementRules::default()
     }
 
-    /// Whether it speaks of other VMs.
+    /// Whether it has an affinity or anti-affinity rule.
     #[must_use]
     pub fn has_neighbours(&self) -> bool {
         !self.near.is_empty() || !self.apart_from.is_empty()
     }
 }
 
-/// A domain: the label and its value; without a label, one host.
+/// A failure domain: one host, or all hosts with a label and value.
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Domain {
     Host(HostId),
@@ -72,7 +71,7 @@ enum Domain {
 }
 
 impl Domain {
-    /// The one that a host is in; hosts without the label are in none.
+    /// The domain of a host; `None` if the host lacks the label.
     fn of(host: &Host, label: Option<&LabelKey>) -> Option<Domain> {
         match label {
             None => Some(Domain::Host(host.id)),
@@ -97,20 +96,20 @@ impl Domain {
     }
 }
 
-/// Where a VM may be, as things are.
+/// The domains that a VM must use or avoid in the current state.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Affinity {
-    /// Domains where it may not be, each with the VM that is there.
+    /// Forbidden domains, each with the VM that causes it.
     away: Vec<(Domain, Name)>,
-    /// Domains of which one must be its; any, when there is no list.
+    /// The VM must be in one of these domains. `None`: any domain.
     near: Option<Vec<(Domain, Name)>>,
     /// See [`Affinity::cost`].
     cost: usize,
 }
 
 impl Affinity {
-    /// What the rules of a VM, and those of others about it, mean now. `planned` is where VMs are that a
-    /// plan has placed.
+    /// Evaluates the VM's own rules and other VMs' anti-affinity to it. `planned` has the placements that the current
+    /// plan has made so far.
     #[must_use]
     pub fn of(state: &State, vm: &Vm, planned: &[(VmId, HostId)]) -> Affinity {
         let (rules, index) = (&vm.spec.placement, &state.indexes.vm_labels);
@@ -172,7 +171,7 @@ impl Affinity {
     }
 }
 
-/// Whether a VM has all of some labels. No labels are nobody's.
+/// Whether a VM has all the labels. An empty selector matches no VM.
 fn matches(labels: &Labels, vm: &Vm) -> bool {
     !labels.is_empty() && has_all(&vm.spec.labels, labels)
 }
@@ -195,7 +194,7 @@ fn locations<'a>(
     found
 }
 
-/// Why a host's labels are not those that a VM wants, worded to follow a count of hosts.
+/// Why a host lacks a label that a VM requires, worded to follow a count of hosts.
 #[must_use]
 pub fn missing_label(rules: &PlacementRules, host: &Host) -> Option<String> {
     let wanted = rules.host_labels.iter();

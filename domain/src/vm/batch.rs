@@ -1,4 +1,4 @@
-//! Many VMs at once: one operation, whose parts are what would have been asked of each VM by itself.
+//! Batches: one parent operation with a child for each VM, handled like a single request for that VM.
 
 use serde::{Deserialize, Serialize};
 
@@ -14,7 +14,7 @@ use crate::{
     table::Resource,
 };
 
-/// What can be asked of many VMs.
+/// The action of a batch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Action {
@@ -22,11 +22,11 @@ pub enum Action {
     Start,
     /// See [`VmCommand::Stop`].
     Stop,
-    /// The same, by force.
+    /// A forced [`VmCommand::Stop`].
     Kill,
     /// See [`VmCommand::Reboot`].
     Reboot,
-    /// The same, by force.
+    /// A forced [`VmCommand::Reboot`].
     Reset,
     /// See [`VmCommand::Pause`].
     Pause,
@@ -39,7 +39,7 @@ pub enum Action {
 }
 
 impl Action {
-    /// What would be asked of one VM by itself, and the kind of that.
+    /// The operation kind and command for one VM.
     fn of(self, vm: VmId, operation: OperationId) -> (Kind, VmCommand) {
         match self {
             Action::Start => (Kind::Start, VmCommand::Start { vm, operation }),
@@ -58,7 +58,7 @@ impl Action {
     }
 }
 
-/// Opens the whole; its parts follow.
+/// Opens the parent operation. An effect then opens its children.
 pub(super) fn begin(
     draft: &mut Draft,
     id: OperationId,
@@ -75,7 +75,7 @@ pub(super) fn begin(
     Ok(())
 }
 
-/// Asks it of each VM. Whoever cannot do it holds up nobody else.
+/// Applies the action to each VM. A VM that refuses does not block the others.
 pub(crate) fn each(
     draft: &mut Draft,
     whole: Operation,
@@ -86,7 +86,7 @@ pub(crate) fn each(
     operation::add(draft, whole.clone());
     for (vm, part) in vms {
         let row = draft.state().vms.get(&vm).cloned();
-        // Another project's VM is like none.
+        // Treat another project's VM as missing.
         let is_its = |vm: &Vm| whole.project().is_none_or(|project| vm.project == *project);
         let Some(row) = row.filter(|row| is_its(row)) else { continue };
         let (kind, command) = action.of(vm, part);

@@ -1,4 +1,4 @@
-//! What may be asked of VMs.
+//! Commands about VMs.
 
 use std::{collections::BTreeMap, sync::Arc};
 
@@ -18,12 +18,12 @@ use crate::{
     table::Resource,
 };
 
-/// A request about one VM. `operation` is the id under which the work may be followed; `etag`, when
-/// given, must be the VM's revision.
+/// A command about a VM. `operation` is the id of the operation that tracks the work. `etag`, if given, must be the
+/// VM's revision.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub enum VmCommand {
-    /// Promise a new VM. Since protocol version 1, as all of these.
+    /// Create a VM. Since protocol 1, like all variants that name no other.
     Create {
         /// The new VM's id, minted by the proposer.
         vm: VmId,
@@ -31,14 +31,14 @@ pub enum VmCommand {
         project: Name,
         /// Its name, unique in the project.
         name: Name,
-        /// What it is to be like.
+        /// Its desired configuration.
         spec: Arc<VmSpec>,
-        /// Whether it is started; otherwise it is made ready and stays stopped.
+        /// Whether to start it. Otherwise it is prepared and stays stopped.
         start: bool,
         /// The operation's id.
         operation: OperationId,
     },
-    /// Promise a new VM whose disks begin as a snapshot has them. Since protocol 5.
+    /// Create a VM from a snapshot of another VM's disks. Since protocol 5.
     Clone {
         /// The new VM's id, minted by the proposer.
         vm: VmId,
@@ -48,14 +48,14 @@ pub enum VmCommand {
         project: Name,
         /// Its name, unique in the project.
         name: Name,
-        /// What it is to be like.
+        /// Its desired configuration.
         spec: Arc<VmSpec>,
         /// Whether it is started.
         start: bool,
         /// The operation's id.
         operation: OperationId,
     },
-    /// Promise a VM whose guest is there already, on the host that it is on. Since protocol 5.
+    /// Create a VM for an existing guest, on its current host. Since protocol 5.
     Adopt(Box<Adoption>),
     /// Change the spec.
     Update {
@@ -77,7 +77,7 @@ pub enum VmCommand {
     Stop {
         /// The VM.
         vm: VmId,
-        /// Cut the power at once; also overtakes an operation under way.
+        /// Cut the power at once, superseding any current operation.
         force: bool,
         /// The operation's id.
         operation: OperationId,
@@ -86,27 +86,27 @@ pub enum VmCommand {
     Reboot {
         /// The VM.
         vm: VmId,
-        /// Reset it without asking; also overtakes an operation under way. Since protocol 5.
+        /// Reset it without a shutdown, superseding any current operation. Since protocol 5.
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
         force: bool,
         /// The operation's id.
         operation: OperationId,
     },
-    /// Let the guest stand still in memory.
+    /// Suspend the guest in memory.
     Pause {
         /// The VM.
         vm: VmId,
         /// The operation's id.
         operation: OperationId,
     },
-    /// Let a paused guest go on.
+    /// Resume a paused guest.
     Resume {
         /// The VM.
         vm: VmId,
         /// The operation's id.
         operation: OperationId,
     },
-    /// End the guest, remove its disks and forget the VM. Overtakes an operation under way.
+    /// Stop the guest, and remove its disks and the VM. Supersedes any current operation.
     Delete {
         /// The VM.
         vm: VmId,
@@ -119,36 +119,36 @@ pub enum VmCommand {
     Migrate {
         /// The VM.
         vm: VmId,
-        /// The host it is to go to; any that can take it, when none is named.
+        /// The target host. `None`: any suitable host.
         to: Option<HostId>,
-        /// What is wanted otherwise than its policy says.
+        /// Overrides of its migration policy.
         wish: CopyWish,
-        /// Of the migrations that wait, the one with the higher priority goes first.
+        /// Among waiting migrations, higher priorities go first.
         priority: u8,
         /// The operation's id.
         operation: OperationId,
     },
-    /// Move the disks that it was made with to another pool, or to its host. Since protocol 5.
+    /// Move its own disks to another pool, or to its host. Since protocol 5.
     MoveDisks {
         /// The VM.
         vm: VmId,
-        /// The pool; none for the host.
+        /// The target pool; `None` for the host.
         pool: Option<Name>,
         /// The operation's id.
         operation: OperationId,
     },
-    /// Ask the same of many VMs. Since protocol 5.
+    /// Apply one action to many VMs. Since protocol 5.
     Batch {
-        /// The id of the whole.
+        /// The id of the parent operation.
         operation: OperationId,
-        /// Their project; those of others are left out. None for VMs of any.
+        /// Their project; VMs of other projects are skipped. `None`: any project.
         project: Option<Name>,
-        /// What.
+        /// The action for each VM.
         action: Action,
-        /// The VMs, each with the id of its part.
+        /// The VMs, each with the id of its child operation.
         vms: Vec<(VmId, OperationId)>,
     },
-    /// Note why no host takes these VMs.
+    /// Record why these VMs are unplaceable.
     Unplaceable(BTreeMap<VmId, String>),
 }
 
@@ -192,7 +192,7 @@ impl ResourceCommand for VmCommand {
             | VmCommand::Delete { vm, .. } => {
                 About::object("VM", vm, state.vms.get(vm).and_then(|row| row.project()))
             }
-            // Only who may know of hosts chooses one.
+            // Naming a host needs a cluster role: hosts are hidden from projects.
             VmCommand::Adopt(_)
             | VmCommand::Migrate { to: Some(_), .. }
             | VmCommand::Batch { project: None, .. }
@@ -205,7 +205,7 @@ impl ResourceCommand for VmCommand {
     }
 }
 
-/// A partial change of a spec: what is absent stays.
+/// A partial change of a spec. Fields that are `None` stay unchanged.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct SpecPatch {

@@ -1,8 +1,7 @@
-//! The CPU that a guest sees.
+//! The CPU model that a guest sees.
 //!
-//! A guest has the same from its start to its end, whichever host it is moved to: a program that has found
-//! an instruction goes on using it. So a model is the least that several hosts have in common, and each host
-//! says which it can run.
+//! The model must not change while the guest runs, even across migrations, because programs keep using the instructions
+//! that they have detected. So a model is a baseline that several hosts support, and each host reports its models.
 
 use std::collections::BTreeSet;
 
@@ -11,31 +10,31 @@ use serde::{Deserialize, Serialize};
 use super::{VmSpec, hardware::missing_hardware};
 use crate::host::Host;
 
-/// What a guest has whose VM names none. Both makers' processors have it since 2011, and distributions ask for it.
+/// The default model. Intel and AMD processors have supported it since 2011, and Linux distributions require it.
 pub const CPU_DEFAULT: &str = "x86-64-v2";
-/// All that its host has, which few others may have.
+/// Exposes all features of the host's CPU, which few other hosts may match.
 pub const CPU_HOST: &str = "host";
 
 /// The CPUs that a host can give its guests.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Cpus {
-    /// Its own. Hosts that say the same have the same.
+    /// Identifies the host's own CPU. Hosts with equal values have the same CPU.
     pub own: String,
     /// The levels and models that it can run.
     pub models: BTreeSet<String>,
 }
 
 impl Cpus {
-    /// Whether nothing was told: its driver may be older than this question.
+    /// Whether the host reported nothing, as an older driver does.
     #[must_use]
     pub fn is_unknown(&self) -> bool {
         self.own.is_empty() && self.models.is_empty()
     }
 }
 
-/// Why a host cannot run a guest of this spec, for want of its CPU or of another part of its machine, worded to follow a
-/// count of hosts. `from` is the host that the guest is on, if it comes with its memory.
+/// Why a host lacks the CPU or other hardware for this spec, worded to follow a count of hosts. `from` is the source
+/// host if the guest is migrated with its memory.
 #[must_use]
 pub fn missing_cpu(spec: &VmSpec, from: Option<&Host>, host: &Host) -> Option<String> {
     if let Some(why) = missing_hardware(spec, host) {

@@ -1,4 +1,4 @@
-//! The rules of VMs.
+//! Handlers of VM commands.
 
 mod clone;
 
@@ -23,7 +23,7 @@ use crate::{
     rejected::{Reason, Rejected, Violation},
 };
 
-/// Decides about VMs.
+/// Dispatches a command to its handler.
 pub(crate) fn decide(draft: &mut Draft, command: VmCommand) -> Result<(), Rejected> {
     match command {
         VmCommand::Create { vm, project, name, spec, start, operation } => {
@@ -82,7 +82,7 @@ pub(crate) fn create(
     make(draft, id, (project, name), spec, start, operation, None)
 }
 
-/// The same. One that is made from another VM has its image, whatever has got that name since.
+/// Creates a VM. A clone of `source` uses its image, even if another image has that name by now.
 fn make(
     draft: &mut Draft,
     id: VmId,
@@ -107,7 +107,7 @@ fn make(
         let message = "is there, and a spot machine cannot be stopped; have the VM start at once";
         return Rejected::unless_empty(vec![Violation::new("spec.rent.spot", message)]);
     }
-    // Nothing else that the source names is let in unseen.
+    // Only the source's image counts as already admitted. Everything else in the spec is checked.
     let known = || Arc::new(VmSpec::new(spec.image.clone(), 0, 0));
     let source = source.map(|source| Vm { spec: known(), ..source.clone() });
     let image = admission::admit(state, &project, offers, &spec, source.as_ref())?;
@@ -160,7 +160,7 @@ fn make(
     Ok(())
 }
 
-/// The VM, unless it is on its way out or was changed since `etag`.
+/// The VM, unless it is being deleted or has changed since `etag`.
 pub(crate) fn existing(draft: &Draft, id: VmId, etag: Option<Revision>) -> Result<Vm, Rejected> {
     let vm = draft.state().vms.get(&id).ok_or_else(|| Rejected::not_found("VM", id))?;
     Rejected::if_changed("VM", &vm.name, vm.revision, etag)?;
@@ -190,8 +190,8 @@ pub(crate) fn expect_no_rollback(vm: &Vm) -> Result<(), Rejected> {
     Err(Rejected::new(Reason::VmBusy, message))
 }
 
-/// Refuses while its disks are being moved. That may outlast the operation: when `vm stop --force` has ended it, the host may
-/// have gone over to the copy already, and finishes the move.
+/// Refuses while the VM's disks are being moved. A move can outlast its operation: after `vm stop --force` has ended
+/// the operation, the host finishes the move if it may have pivoted to the copy already.
 pub(crate) fn settled(state: &State, vm: &Vm) -> Result<(), Rejected> {
     let volume_moves = || state.volumes_of(vm.id).any(|volume| volume.copies.moving.is_some());
     if vm.copies.moving.is_none() && !volume_moves() {
@@ -250,11 +250,11 @@ fn reboot(
         return Err(Rejected::new(Reason::VmState, message));
     };
     if force {
-        // One that the guest has not answered is this one.
+        // The reset replaces a reboot that the guest has not acted on.
         vm.reboots = vm.reboots.min(had);
     }
     if draft.state().has(Feature::Reboots) {
-        // After a recovery the guest may have had more than were asked for.
+        // After a recovery, the instance may have done more reboots than this state requested.
         vm.reboots = vm.reboots.max(had);
     }
     wish(draft, vm, operation, Kind::Reboot, |vm| {
@@ -263,7 +263,7 @@ fn reboot(
     })
 }
 
-/// Changes what is wanted of a VM, as a new operation.
+/// Changes a VM's desired state in a new operation.
 pub(super) fn wish(
     draft: &mut Draft,
     mut vm: Vm,
@@ -283,7 +283,7 @@ pub(super) fn wish(
     Ok(())
 }
 
-/// Notes why no host takes the VM, or the guest that is to leave.
+/// Records why a VM is unplaceable, or why its migration has no target.
 fn set_placement_failure(draft: &mut Draft, id: VmId, reason: String) {
     if draft.state().migration_of(id).is_some() {
         return draft.then(Consequence::NoTarget(id, reason));

@@ -1,4 +1,4 @@
-//! How a VM leaves its host: which VMs can be migrated, and who asks for it, a person or a drain.
+//! Starts migrations for users and drains, and checks whether a VM can be migrated.
 
 use super::{
     Desired, Vm,
@@ -15,7 +15,7 @@ use crate::{
     rejected::{Reason, Rejected},
 };
 
-/// Before what people ask for one by one, unless they say otherwise.
+/// Higher than the default priority of migrations that users request.
 const EVACUATION_PRIORITY: u8 = 50;
 
 pub(super) fn migrate(
@@ -53,10 +53,11 @@ pub(super) fn migrate(
     Ok(())
 }
 
-/// Whether the VM could be migrated now, with its guest if that executes.
+/// Checks whether the VM can be migrated now.
 ///
 /// # Errors
-/// Why it cannot.
+/// If it is busy, pinned, bound to its host by its disks or not in its desired state, or if its host is unreachable or
+/// cannot migrate.
 pub fn may_migrate(state: &State, vm: &Vm) -> Result<(), Rejected> {
     idle(vm)?;
     settled(state, vm)?;
@@ -93,7 +94,7 @@ pub fn may_migrate(state: &State, vm: &Vm) -> Result<(), Rejected> {
     Ok(())
 }
 
-/// Whether an instance is as its VM is to be: nothing is under way that would change while it moves.
+/// Whether an instance is in its desired state, so that no power change is pending during the migration.
 pub(crate) const fn can_migrate(instance: InstancePhase, desired: Desired) -> bool {
     match desired {
         Desired::Running => matches!(instance, InstancePhase::Running),
@@ -102,13 +103,13 @@ pub(crate) const fn can_migrate(instance: InstancePhase, desired: Desired) -> bo
     }
 }
 
-/// Has a guest leave a host that is being drained, unless it has left or cannot.
+/// Starts migrating a VM off a draining host, unless it has left or cannot be migrated.
 pub(crate) fn evacuate(draft: &mut Draft, id: VmId, operation: OperationId) {
     let state = draft.state();
     let host = state.instance_of(id).and_then(|instance| state.hosts.get(&instance.host));
     if host.is_some_and(|host| host.schedule == Schedule::Draining) {
         let drain = host.and_then(|host| host.drain);
-        // What refuses it now is looked at again in the next round.
+        // A refused migration is retried in the next round.
         let _ = migrate(draft, id, None, CopyWish::default(), EVACUATION_PRIORITY, operation);
         if let Some(drain) = drain {
             belongs(draft, operation, drain);
@@ -116,7 +117,7 @@ pub(crate) fn evacuate(draft: &mut Draft, id: VmId, operation: OperationId) {
     }
 }
 
-/// Makes an operation that was opened a part of `whole`.
+/// Makes an opened operation a child of `whole`.
 pub(super) fn belongs(draft: &mut Draft, operation: OperationId, whole: OperationId) {
     let operations = &draft.state().operations;
     if let (Some(opened), Some(whole)) = (operations.get(&operation), operations.get(&whole)) {
@@ -125,7 +126,7 @@ pub(super) fn belongs(draft: &mut Draft, operation: OperationId, whole: Operatio
     }
 }
 
-/// Has a guest come back to the host that it left because that was drained, as a part of `whole`.
+/// Migrates a VM back to the host from which it was drained, in a child operation of `whole`.
 pub(crate) fn send_home(
     draft: &mut Draft,
     id: VmId,
@@ -137,7 +138,7 @@ pub(crate) fn send_home(
     if home != Some(host) {
         return;
     }
-    // What is busy, or neither runs nor rests, stays where it is.
+    // A VM that is busy or not in its desired state stays where it is.
     let wish = CopyWish::default();
     let _ = migrate(draft, id, Some(host), wish, EVACUATION_PRIORITY, operation);
     belongs(draft, operation, whole);

@@ -1,7 +1,7 @@
-//! Starting a VM elsewhere because its host was lost: who may, why the others wait, and what it does.
+//! Failover: starts a VM on another host after its own was lost, and explains why other VMs must wait.
 //!
-//! Nothing is started elsewhere on a suspicion. The host's [`Evidence`] must cover the instance, and what
-//! it covers has ended.
+//! A VM never fails over on suspicion. The host's [`Evidence`] must cover the instance, which proves that its guest has
+//! ended.
 
 use std::sync::Arc;
 
@@ -18,7 +18,7 @@ use crate::{
     operation::{self, Kind, Operation, Status},
 };
 
-/// Whether the VM is to be started elsewhere, and could be now.
+/// Whether the VM should fail over, and safely can now.
 #[must_use]
 pub fn awaits_failover(state: &State, vm: &Vm) -> bool {
     let wanted = match vm.desired {
@@ -32,7 +32,8 @@ pub fn awaits_failover(state: &State, vm: &Vm) -> bool {
         && !state.may_have_a_twin(instance)
         && match state.spare_of(vm.id) {
             None => true,
-            // What is left on a machine that is gone too, or was left by its guest, holds nobody up.
+            // A migration's old source does not block the failover if it ended with its host, or if its guest has left
+            // it.
             Some(spare) => {
                 spare.role == Role::Retiring
                     && (has_ended(state, spare) || spare.phase == Phase::Yielded)
@@ -46,16 +47,16 @@ fn has_ended(state: &State, instance: &Instance) -> bool {
     host.and_then(|host| host.ended()).is_some_and(|evidence| evidence.covers(instance))
 }
 
-/// Whether the VM comes from a lost host.
+/// Whether the VM's current operation is a failover.
 #[must_use]
 pub fn is_failing_over(state: &State, vm: &Vm) -> bool {
     let operation = vm.operation.and_then(|id| state.operations.get(&id));
     operation.is_some_and(|operation| operation.kind == Kind::Failover)
 }
 
-/// The failovers that are under way, and the newest of those that have ended.
+/// The unfinished failovers, then the most recently ended ones.
 pub fn failovers(state: &State) -> impl Iterator<Item = &Arc<Operation>> {
-    /// Of what has ended. Nobody looks through all of that to see whose turn it is.
+    /// Bounds the search through ended operations, which only serves to order failovers fairly.
     const LOOKED_AT: usize = 1_000;
     let ended = state.indexes.operations_ended.iter().rev().take(LOOKED_AT);
     let ended = ended.filter_map(|(_, id)| state.operations.get(id));
@@ -63,8 +64,8 @@ pub fn failovers(state: &State) -> impl Iterator<Item = &Arc<Operation>> {
     operations.filter(|operation| operation.kind == Kind::Failover)
 }
 
-/// Takes a VM off its lost host, so that it is placed anew. What is left there is removed when the host
-/// is back, and its disks are set aside, unless they lie in a pool.
+/// Takes a VM off its lost host, so that it is placed again. When the host returns, the old instance is removed, and
+/// its disks are kept as orphaned disks unless they are in a pool.
 pub(crate) fn relocate(draft: &mut Draft, id: VmId, operation: OperationId) {
     let state = draft.state();
     let Some(mut vm) = state.vms.get(&id).filter(|vm| awaits_failover(state, vm)).cloned() else {
@@ -75,13 +76,13 @@ pub(crate) fn relocate(draft: &mut Draft, id: VmId, operation: OperationId) {
     if let Some(spare) = state.spare_of(id).map(|spare| spare.id) {
         instance::remove(draft, spare, Proof::HostLost);
     }
-    // They may be the only ones with what its guest wrote.
+    // Keep the old disks: they may be the only copy of the guest's data.
     let keeps = vm.spec.pool.is_none() && draft.state().has(Feature::OrphanedDisks);
     if keeps
         && let Some(moving) =
             vm.copies.moving.as_ref().filter(|it| vm.operation == Some(it.operation))
     {
-        // Only the lost host could have finished the move, and what is made anew has nothing to move.
+        // Only the lost host could have finished the move, and recreated disks have nothing to move.
         let message = format!(
             "host {} was lost while it moved the disks; they are made anew from the image",
             host.name
@@ -91,15 +92,15 @@ pub(crate) fn relocate(draft: &mut Draft, id: VmId, operation: OperationId) {
         vm = freed;
     }
     instance::retire(draft, Instance { keeps, ..Instance::clone(&instance) });
-    // A guest that ended with its host, as often as that may be, did not crash.
+    // Ending with its host is not a crash, however often it happens.
     let restarts = vm.restarts.forgiven();
-    // What is made anew is the first of its kind again.
+    // Recreated disks count as the first copy again.
     let copies = match keeps {
         true if draft.state().has(Feature::PoolCopiesSurviveFailover) => vm.copies.recreated(),
         true => Copies::default(),
         false => vm.copies.clone(),
     };
-    // One that is under way goes on with the new instance.
+    // An unfinished operation continues with the new instance.
     if vm.operation.is_some() {
         if restarts != vm.restarts || copies != vm.copies {
             draft.put(Vm { restarts, copies, ..Vm::clone(&vm) });
@@ -119,14 +120,14 @@ pub(crate) fn relocate(draft: &mut Draft, id: VmId, operation: OperationId) {
     }
 }
 
-/// A provider has taken the VM's machine back, and its disks with it: it is placed anew.
+/// Places a VM again after the provider preempted its machine, which also destroyed its disks.
 pub(crate) fn make_anew(draft: &mut Draft, id: VmId, operation: OperationId, why: &str) {
     let Some(vm) = draft.state().vms.get(&id).cloned() else { return };
     let wanted = match vm.desired {
         Desired::Running | Desired::Paused => true,
         Desired::Stopped | Desired::Killed => false,
     };
-    // An operation that is under way goes on with the new machine.
+    // An unfinished operation continues with the new machine.
     if !wanted || vm.operation.is_some() {
         return draft.recheck(Recheck::Place(id));
     }
@@ -137,7 +138,8 @@ pub(crate) fn make_anew(draft: &mut Draft, id: VmId, operation: OperationId, why
     }
 }
 
-/// Why a VM waits for a host on which its guest has ended, and what to do when that host never comes back.
+/// The message for a VM with failover `stay` whose guest has ended with its host, with the remedy if the host never
+/// returns.
 fn stays(vm: &Vm) -> String {
     let (failover, disks) = match &vm.spec.pool {
         Some(pool) => ("restart", format!("with its disks in pool {pool}")),
@@ -154,8 +156,7 @@ fn stays(vm: &Vm) -> String {
     )
 }
 
-/// What a failover's operation says of the lost host. It is stored in the operation's row, so it changes only with a
-/// protocol.
+/// The failover operation's message about the lost host. It is stored in the row, so changing it needs a new protocol.
 fn lost(host: &Host) -> String {
     let how = match host.ended() {
         Some(Evidence::Guard) if host.fencing() == Fencing::Watchdog => {
@@ -169,7 +170,7 @@ fn lost(host: &Host) -> String {
     format!("host {} was lost: {how}", host.name)
 }
 
-/// The same for what is only shown.
+/// Like [`lost`], for messages that are shown but not stored.
 fn ended(host: &Host) -> String {
     let how = match host.ended() {
         Some(Evidence::Agent) => "its fencing agent has powered it off",
@@ -179,12 +180,12 @@ fn ended(host: &Host) -> String {
     format!("host {} was lost: {how}", host.name)
 }
 
-/// The host of an instance, if nobody knows what has become of its guests.
+/// The host of an instance, if the state of that host's guests is unknown.
 fn lost_host<'a>(state: &'a State, instance: &Instance) -> Option<&'a Arc<Host>> {
     state.hosts.get(&instance.host).filter(|host| !host.knows_its_guests())
 }
 
-/// What the deletion of a VM waits for, if that is a host.
+/// Explains a deletion that is waiting for a host.
 fn why_deleting(state: &State, vm: &Vm) -> Option<String> {
     let active = state.instance_of(vm.id);
     let mut left = [active, state.spare_of(vm.id)].into_iter().flatten();
@@ -199,7 +200,7 @@ fn why_deleting(state: &State, vm: &Vm) -> Option<String> {
     Some(format!("its disks are deleted once a host with its pool {pool} is reachable"))
 }
 
-/// What a guest waits for that has left its host, if that is the host to which it went.
+/// Explains a VM whose guest has left for a migration target that is now unreachable.
 fn why_on_its_way(state: &State, source: &Instance) -> Option<String> {
     let target = state.spare_of(source.vm).filter(|_| source.phase == Phase::Yielded)?;
     let host = lost_host(state, target).filter(|_| !has_ended(state, target))?;

@@ -1,9 +1,9 @@
-//! What follows for a VM when its guest starts, ends or is halted: whether it is started again, and when.
+//! The restart policy: whether and when a guest that ended or was halted is started again.
 
 use super::{Desired, Restarts, RunPolicy, Vm, outage};
 use crate::{Draft, Feature, id::VmId, instance::Ended, limit, operation};
 
-/// What follows for the VM when its guest started or ended.
+/// Updates a VM whose guest has started or ended.
 pub(crate) fn instance_ended(draft: &mut Draft, id: VmId, started: bool, ended: Option<Ended>) {
     if !started && ended.is_none() {
         return;
@@ -22,7 +22,7 @@ pub(crate) fn instance_ended(draft: &mut Draft, id: VmId, started: bool, ended: 
         Desired::Running | Desired::Paused => true,
         Desired::Stopped | Desired::Killed => false,
     };
-    // It was asked to go down for a reboot, or ended for a way back to a snapshot.
+    // The guest ended for a reboot or for a rollback to a snapshot.
     let reboots = || {
         let instance =
             draft.state().instance_of(id).filter(|_| draft.state().has(Feature::Reboots));
@@ -38,7 +38,7 @@ pub(crate) fn instance_ended(draft: &mut Draft, id: VmId, started: bool, ended: 
     if let Some(ended) = ended
         && wanted
     {
-        // It was asked to, by a stop that was cancelled since.
+        // The guest shut down for a stop that was cancelled since, or with its host.
         let recalled = ended == Ended::Shutdown && now < vm.stop_recalled_until_ms;
         let again = match (vm.spec.run_policy, ended) {
             _ if recalled => true,
@@ -65,8 +65,8 @@ pub(crate) fn instance_ended(draft: &mut Draft, id: VmId, started: bool, ended: 
     }
 }
 
-/// A guest stands still that is to go on, since its hypervisor has halted it, as when its host's disk is full. It is
-/// resumed after a pause that grows, as after a crash.
+/// Handles a guest that its hypervisor has paused, as when the host's disk is full. It is resumed with the same backoff
+/// as after a crash.
 pub(crate) fn halted(draft: &mut Draft, id: VmId) {
     let state = draft.state();
     let Some(vm) = state.vms.get(&id).filter(|vm| state.has(Feature::ResumeHalted) && !vm.deleting)
@@ -82,7 +82,7 @@ pub(crate) fn halted(draft: &mut Draft, id: VmId) {
     draft.put(vm);
 }
 
-/// Doubles the delay from crash to crash, and forgives a guest that ran for long.
+/// Doubles the restart delay with each crash, and resets it if the guest ran long enough.
 fn restart_later(restarts: &mut Restarts, now_ms: u64) {
     if now_ms.saturating_sub(restarts.started_ms) >= limit::RESTART_FORGIVEN_MS {
         restarts.count = 0;

@@ -1,4 +1,4 @@
-//! What a guest's machine has beside what is counted: its firmware, the bus of its disks, and a TPM.
+//! A guest's virtual hardware besides its size: firmware, disk bus and TPM.
 
 use serde::{Deserialize, Serialize};
 
@@ -8,7 +8,7 @@ use crate::{
     variants::variants,
 };
 
-/// What starts a guest's operating system.
+/// The firmware that boots a guest.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[derive(strum::IntoStaticStr)]
@@ -17,15 +17,16 @@ pub enum Firmware {
     /// BIOS.
     #[default]
     Bios,
-    /// UEFI, which starts any system.
+    /// UEFI without Secure Boot.
     Uefi,
-    /// UEFI with Secure Boot: it starts what is signed with Microsoft's keys, as Windows and Linux distributions are.
+    /// UEFI with Secure Boot. It boots only systems signed with Microsoft's keys, such as Windows and Linux
+    /// distributions.
     UefiSecure,
 }
 
 variants!(Firmware: as_str);
 
-/// How a guest sees its disks.
+/// The bus on which a guest's disks are attached.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[derive(strum::IntoStaticStr)]
@@ -34,18 +35,18 @@ pub enum DiskBus {
     /// As virtio disks, which are fast, and for which Windows needs drivers.
     #[default]
     Virtio,
-    /// As SATA disks, which every system knows.
+    /// As SATA disks, which every operating system supports.
     Sata,
 }
 
 variants!(DiskBus: as_str);
 
-/// What nobody asked for is not stored: older nodes and drivers do not know it.
+/// Default values are not serialized, because older nodes and drivers do not know these fields.
 pub(super) fn is_default<T: Default + PartialEq>(value: &T) -> bool {
     *value == T::default()
 }
 
-/// Why a host cannot make the machine of this spec, worded to follow a count of hosts.
+/// Why a host lacks the firmware or TPM for this spec, worded to follow a count of hosts.
 pub(super) fn missing_hardware(spec: &VmSpec, host: &Host) -> Option<String> {
     let needs = [
         (spec.firmware != Firmware::Bios, Capability::Uefi, "without UEFI firmware (package ovmf)"),

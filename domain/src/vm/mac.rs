@@ -1,4 +1,4 @@
-//! Hardware addresses of network cards. The log gives them out, so that no two cards have the same.
+//! MAC addresses of NICs. The state machine allocates them, so they are unique in the cluster.
 
 use newtype_uuid::GenericUuid;
 use serde::{Deserialize, Serialize};
@@ -9,22 +9,22 @@ use crate::{
     id::{Digest, VmId},
 };
 
-/// The first byte of what the log gives out: an address for one machine, from a range that belongs to no maker.
+/// The first byte of allocated addresses: unicast and locally administered.
 const PREFIX: u8 = 0x62;
 
-/// The hardware address of a network card.
+/// A MAC address.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Mac(#[serde(with = "serde_bytes")] [u8; 6]);
 
 impl Mac {
-    /// The address of a card of a VM from before protocol 5, of which the log knows none.
+    /// Derives the address of a NIC for a VM from before protocol 5, which has no stored addresses.
     #[must_use]
     pub fn of_old(vm: VmId, number: u8) -> Mac {
         let [.., a, b, c] = vm.into_untyped_uuid().into_bytes();
         Mac([0x52, 0x54, 0x00, a, b, c.wrapping_add(number)])
     }
 
-    /// The addresses that a VM's cards may get, in the order in which they are tried.
+    /// The candidate addresses for a VM's NICs, in the order in which they are tried.
     fn candidates(vm: VmId) -> impl Iterator<Item = Mac> {
         (0_u64..).map(move |attempt| {
             let id = vm.into_untyped_uuid();
@@ -63,13 +63,13 @@ impl std::str::FromStr for Mac {
     }
 }
 
-/// A text that is no [`Mac`].
+/// The error for a string that is not a valid [`Mac`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("a hardware address is six pairs of hexadecimal digits with colons between them")]
 pub struct InvalidMac;
 
 impl Vm {
-    /// The hardware addresses of its cards, in their order.
+    /// The MAC addresses of its NICs, in order.
     #[must_use]
     pub fn card_macs(&self) -> Vec<Mac> {
         if self.macs.is_empty() {
@@ -79,7 +79,7 @@ impl Vm {
     }
 }
 
-/// The addresses of the cards that a VM is to have. Those that it had keep theirs.
+/// Allocates addresses for a VM's new list of NICs. Existing NICs keep theirs.
 pub(super) fn give_out(state: &State, id: VmId, vm: Option<&Vm>, cards: &[Nic]) -> Vec<Mac> {
     let had = vm.map(|vm| {
         let networks = vm.spec.nics.iter().map(|card| card.network.clone());
@@ -100,7 +100,7 @@ fn give(
         Some(had.remove(at).1)
     });
     let same: Vec<Option<Mac>> = same.collect();
-    // What is plugged into another network is the same card.
+    // A NIC that moved to another network keeps its address.
     let mut kept = had.into_iter().map(|(_, mac)| mac);
     let kept: Vec<Option<Mac>> = same.into_iter().map(|mac| mac.or_else(|| kept.next())).collect();
     let mut free = Mac::candidates(id).filter(|mac| !is_taken(*mac) && !kept.contains(&Some(*mac)));
@@ -108,7 +108,7 @@ fn give(
 }
 
 impl State {
-    /// Whether the log has given this address to a card.
+    /// Whether this address is allocated to a NIC.
     pub(super) fn has_mac(&self, mac: Mac) -> bool {
         let from = (mac, VmId::from_untyped_uuid(uuid::Uuid::nil()));
         self.indexes.macs.range(from..).next().is_some_and(|(taken, _)| *taken == mac)
@@ -133,7 +133,7 @@ mod tests {
     }
 
     #[test]
-    fn a_twin_is_seen_and_another_address_given() {
+    fn taken_address_is_skipped() {
         let vm = VmId::from_untyped_uuid(uuid::Uuid::from_u128(7));
         let first: Vec<Mac> = Mac::candidates(vm).take(4).collect();
         let taken = [first[0], first[2]];
@@ -143,7 +143,7 @@ mod tests {
     }
 
     #[test]
-    fn a_card_keeps_its_address() {
+    fn nic_keeps_its_address_when_the_nics_change() {
         let vm = VmId::from_untyped_uuid(uuid::Uuid::from_u128(7));
         let [a, b] = [0, 1].map(|number| Mac::of_old(vm, number));
         let new = Mac::candidates(vm).next().unwrap();
@@ -162,7 +162,7 @@ mod tests {
     }
 
     #[test]
-    fn an_address_is_read_as_it_is_written() {
+    fn address_is_formatted_and_parsed() {
         let mac = Mac([0x62, 0, 1, 0xab, 0xcd, 0xff]);
         assert_eq!(mac.to_string(), "62:00:01:ab:cd:ff");
         assert_eq!("62:00:01:ab:cd:ff".parse(), Ok(mac));

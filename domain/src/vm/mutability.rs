@@ -1,4 +1,4 @@
-//! What may change in a VM's spec, and when the change takes.
+//! Which fields of a VM's spec can change, and when a change takes effect.
 
 use super::{Vm, VmSpec};
 use crate::rejected::{Reason, Rejected, Violation};
@@ -8,10 +8,10 @@ use crate::rejected::{Reason, Rejected, Violation};
 pub enum Takes {
     /// At once, whatever the guest does.
     Live,
-    /// At once, by the host of the instance: see [`Reconfigure`](crate::instance::Action::Reconfigure). On one that cannot do
-    /// that, cards change when the instance starts the next time, and disks never.
+    /// At once, applied by the instance's host; see [`Reconfigure`](crate::instance::Action::Reconfigure). If the host
+    /// cannot do that, NICs change at the next start, and disks cannot change.
     Reconfigure,
-    /// When the instance starts the next time.
+    /// At the instance's next start.
     NextStart,
     /// It cannot change.
     Never,
@@ -20,7 +20,7 @@ pub enum Takes {
 /// Whether a field differs between two specs.
 type Differs = fn(&VmSpec, &VmSpec) -> bool;
 
-/// Every field of [`VmSpec`] and when a change of it takes. A test holds it complete.
+/// Every field of [`VmSpec`], and when a change to it takes effect. A test checks that none is missing.
 pub const FIELDS: &[(&str, Takes, Differs)] = &[
     ("vcpus", Takes::NextStart, |a, b| a.vcpus != b.vcpus),
     ("memory_mib", Takes::NextStart, |a, b| a.memory_mib != b.memory_mib),
@@ -37,14 +37,14 @@ pub const FIELDS: &[(&str, Takes, Differs)] = &[
     ("user_data", Takes::Never, |a, b| a.user_data != b.user_data),
     ("network_config", Takes::Never, |a, b| a.network_config != b.network_config),
     ("run_policy", Takes::Live, |a, b| a.run_policy != b.run_policy),
-    // A running guest's guard knows it as it was started.
+    // The guard keeps the failover mode with which the guest was started.
     ("failover", Takes::NextStart, |a, b| a.failover != b.failover),
     ("failover_priority", Takes::Live, |a, b| a.failover_priority != b.failover_priority),
     ("failover_after", Takes::Live, |a, b| a.failover_after != b.failover_after),
     ("deletion_protection", Takes::Live, |a, b| a.deletion_protection != b.deletion_protection),
     ("host", Takes::Never, |a, b| a.host != b.host),
     ("labels", Takes::Live, |a, b| a.labels != b.labels),
-    // When it is placed or moves the next time; what runs is not moved for it.
+    // Applies to the next placement or migration; a running VM is not moved.
     ("placement", Takes::Live, |a, b| a.placement != b.placement),
     ("rent", Takes::NextStart, |a, b| a.rent != b.rent),
 ];
@@ -54,15 +54,15 @@ pub const FIELDS: &[(&str, Takes, Differs)] = &[
 pub(crate) struct Change {
     /// Whether something waits for the next start.
     pub(crate) next_start: bool,
-    /// Whether something is for the instance's host to do at once.
+    /// Whether the instance's host must apply something at once.
     pub(crate) reconfigure: bool,
 }
 
-/// When the change from `old` to `new` takes. `by_host` is whether the host of the instance can change disks and cards
-/// while they are there.
+/// Determines when the change from `old` to `new` takes effect. `by_host` is whether the instance's host can change
+/// existing disks and NICs.
 ///
 /// # Errors
-/// [`Reason::FieldImmutable`], naming the field, when one of them never can.
+/// [`Reason::FieldImmutable`], naming the field, if a changed field is immutable.
 pub(crate) fn check(old: &VmSpec, new: &VmSpec, by_host: bool) -> Result<Change, Rejected> {
     let mut change = Change::default();
     for (field, takes, differs) in FIELDS {
@@ -89,7 +89,7 @@ pub(crate) fn check(old: &VmSpec, new: &VmSpec, by_host: bool) -> Result<Change,
     Ok(change)
 }
 
-/// Refuses disks that would get smaller, come or go.
+/// Refuses to shrink, add or remove disks.
 pub(crate) fn check_disks(vm: &Vm, new: &VmSpec) -> Result<(), Rejected> {
     let mut violations = Vec::new();
     let old = &vm.spec;

@@ -1,4 +1,4 @@
-//! Guests whose machine goes down.
+//! Guests that are shut down because their host shuts down or reboots.
 
 use std::sync::Arc;
 
@@ -14,8 +14,8 @@ use crate::{
 /// In [`Vm::stop_recalled_until_ms`]: until the guest is started again.
 pub(super) const UNTIL_STARTED: u64 = u64::MAX;
 
-/// The guests of a host are shut down with its machine. Neither they nor anybody else wants that, so they are started
-/// again when the machine is back, unless nobody but a person starts them.
+/// Records that a host's guests are shut down with it. No user asked for that, so they are restarted when the host is
+/// back, unless their run policy is `manual`.
 pub(crate) fn go_down_with(draft: &mut Draft, host: HostId) {
     let state = draft.state();
     let instances = state.instances_on(host).filter(|instance| instance.role == Role::Active);
@@ -31,7 +31,7 @@ pub(crate) fn go_down_with(draft: &mut Draft, host: HostId) {
             RunPolicy::Manual if vm.operation.is_none() => {
                 draft.put(Vm { desired: Desired::Stopped, desired_since_ms, ..vm });
             }
-            // What becomes of it is settled when its guest is seen to have ended.
+            // It has an operation: decide once its guest is reported as ended.
             RunPolicy::Manual => {}
         }
     }
@@ -44,8 +44,8 @@ fn wants_guest(vm: &Vm) -> bool {
     }
 }
 
-/// Whether the guest of `instance` was shut down with its machine, and nothing can have been seen of it since. A guest
-/// that was there all the time is not reported anew.
+/// Whether the guest of `instance` was shut down with its host, and the host has had no time to report on it since.
+/// This needs a time limit, because a guest that kept running is not reported again.
 pub(super) fn went_down(state: &State, vm: &Vm, instance: &Instance) -> bool {
     let unseen = |host: &Arc<Host>| {
         let looked_over_ms = host.granted_ms + limit::LOOK_OVER_MS;
@@ -57,7 +57,7 @@ pub(super) fn went_down(state: &State, vm: &Vm, instance: &Instance) -> bool {
         && state.hosts.get(&instance.host).is_some_and(unseen)
 }
 
-/// The same, while the VM's host is known to return.
+/// Whether the VM's guest was shut down with its host, and that host is expected back.
 #[must_use]
 pub fn is_down_with_host(state: &State, vm: &Vm) -> bool {
     state

@@ -1,17 +1,17 @@
-//! What a user sees as the VM's state.
+//! The phase of a VM: its state as users see it.
 
 use strum::{IntoStaticStr, VariantArray};
 
 use super::{Desired, Vm, outage};
 use crate::{State, instance::Phase as InstancePhase, operation::Step, variants::variants};
 
-/// Derived, never stored.
+/// A VM's phase. It is derived from the VM and its instance, and never stored.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, IntoStaticStr, VariantArray)]
 #[strum(serialize_all = "snake_case")]
 pub enum Phase {
     /// No host has it yet.
     Pending,
-    /// Its instance is being made.
+    /// Its instance is being created.
     Creating,
     /// Its guest is being started.
     Starting,
@@ -19,28 +19,28 @@ pub enum Phase {
     Running,
     /// Its guest is being paused.
     Pausing,
-    /// Its guest stands still in memory.
+    /// Its guest is suspended in memory.
     Paused,
     /// Its guest is being shut down.
     Stopping,
     /// Its instance is ready and its guest does not run.
     Stopped,
-    /// Its guest is on its way to another host.
+    /// Its guest is migrating to another host.
     Migrating,
     /// Its guest crashed, or was shut down with its machine, and is waiting to be started again.
     Restarting,
-    /// Its instance cannot be made or started without a change.
+    /// Its instance cannot be created or started without a change.
     Failed,
-    /// Its host has not been heard of; the guest may or may not run.
+    /// Its host is unreachable; the guest may or may not be running.
     Unknown,
-    /// On its way out.
+    /// It is being deleted.
     Deleting,
 }
 
 variants!(Phase: as_str, ALL);
 
 impl State {
-    /// What the user sees of `vm`.
+    /// Derives the phase of `vm`.
     #[must_use]
     pub fn phase(&self, vm: &Vm) -> Phase {
         if vm.deleting {

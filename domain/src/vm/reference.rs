@@ -1,28 +1,28 @@
-//! What a VM's spec names outside of its project.
+//! References from a VM's spec to objects outside its project.
 
 use super::{Network, PlacementRules, VmSpec};
 use crate::{label::LabelKey, name::Name};
 
-/// Something that a spec names, and that not everybody may use.
+/// An object that a spec names and that needs an access check.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Reference<'a> {
     /// The image that it boots from.
     Image(&'a Name),
-    /// The pool that its disks lie in.
+    /// The pool that holds its disks.
     Pool(&'a Name),
     /// A bridge that it is plugged into.
     Bridge(&'a Name),
     /// The host that it is pinned to.
     Host(&'a Name),
-    /// A label of hosts that narrows where it may be, with the value that it asks for, if it asks for one.
+    /// A host label that constrains its placement, with the required value, if any.
     HostLabel(&'a LabelKey, Option<&'a str>),
     /// The provider that its machine is rented from.
     Provider(&'a Name),
 }
 
 impl VmSpec {
-    /// Each with the field that names it. The spec is taken apart whole, so that nobody adds a field without deciding
-    /// whether it belongs here.
+    /// Lists the references, each with its field's path. The spec is destructured exhaustively, so that a new field
+    /// cannot be added without deciding whether it belongs here.
     pub(crate) fn references(&self) -> impl Iterator<Item = (String, Reference<'_>)> {
         let VmSpec {
             image,
@@ -33,7 +33,7 @@ impl VmSpec {
             rent,
             // VMs of the same project.
             failover_after: _,
-            // The VM's own.
+            // These refer to nothing outside the VM.
             vcpus: _,
             memory_mib: _,
             root_disk_mib: _,

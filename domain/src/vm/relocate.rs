@@ -1,4 +1,4 @@
-//! The disks that a VM was made with go to another pool, or to its host, all together. Its guest may run meanwhile.
+//! Moves all of a VM's own disks to another pool, or to its host. The guest can keep running.
 
 use super::{Desired, Firmware, Vm, VmSpec, decide::existing, update::fits};
 use crate::{
@@ -10,7 +10,7 @@ use crate::{
     rejected::{Reason, Rejected, Violation},
 };
 
-/// Has the VM's host copy the disks.
+/// Starts the move. The VM's host copies the disks.
 pub(super) fn begin(
     draft: &mut Draft,
     id: VmId,
@@ -46,10 +46,10 @@ fn refuse_pool(message: String) -> Result<(), Rejected> {
     Rejected::unless_empty(vec![Violation::new("pool", message)])
 }
 
-/// Refuses disks on which something else depends that would stay behind.
+/// Refuses the move if a clone or the UEFI firmware still uses the disks' current location.
 fn may_leave(state: &State, vm: &Vm) -> Result<(), Rejected> {
     let executes = state.instance_of(vm.id).is_some_and(|instance| instance.phase.executes());
-    // One that is at rest between two starts may start while its disks are copied.
+    // A guest that is stopped but should be running may start during the copy.
     let runs = match vm.desired {
         Desired::Running | Desired::Paused => true,
         Desired::Stopped | Desired::Killed => executes,

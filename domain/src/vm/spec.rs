@@ -1,4 +1,4 @@
-//! What a user may ask of a VM.
+//! The spec: the configuration that a user wants for a VM.
 
 use serde::{Deserialize, Serialize};
 
@@ -28,27 +28,27 @@ pub enum RunPolicy {
     Manual,
 }
 
-/// What becomes of a VM when its host is lost.
+/// What happens to a VM when its host is lost.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[derive(strum::IntoStaticStr)]
 #[strum(serialize_all = "snake_case")]
 pub enum Failover {
-    /// It waits for its host, with its disks. If the host is only cut off, the guest runs on.
+    /// It waits for its host, with its disks. If the host is only cut off, the guest keeps running.
     #[default]
     Stay,
-    /// It is made anew on another host, with disks made from the image, as soon as it is known that its
-    /// guest has ended. A guard ends the guest when its host cannot renew its lease.
+    /// It is recreated on another host, with new disks from the image, once its guest is known to have ended. A guard
+    /// ends the guest when its host cannot renew its lease.
     Rebuild,
-    /// It is started on another host with its disks, which lie in a pool, as soon as it is known that its
-    /// guest has ended. A guard ends the guest when its host cannot renew its lease.
+    /// It is started on another host with its disks, which are in a pool, once its guest is known to have ended. A
+    /// guard ends the guest when its host cannot renew its lease.
     Restart,
 }
 
 variants!(Failover: as_str);
 
 impl Failover {
-    /// Whether it is started on another host, and so ended when its own cannot renew its lease.
+    /// Whether the VM fails over. If so, its guest is ended when its host cannot renew its lease.
     #[must_use]
     pub const fn goes_elsewhere(self) -> bool {
         match self {
@@ -58,31 +58,31 @@ impl Failover {
     }
 }
 
-/// The priority of a VM for which nobody gave one.
+/// The default failover priority.
 #[must_use]
 pub const fn default_priority() -> u8 {
     50
 }
 
-/// What a network card is plugged into.
+/// The network that a NIC is connected to.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Network {
     /// A private network of the host with address translation.
     Nat,
-    /// A bridge that the host's administrator made.
+    /// A bridge that the host's administrator created.
     Bridge(Name),
 }
 
-/// A network card.
+/// A network interface of a VM.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Nic {
-    /// What it is plugged into.
+    /// The network that it is connected to.
     pub network: Network,
 }
 
-/// An empty disk beside the one that the image brings.
+/// An empty disk in addition to the root disk.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Disk {
@@ -90,7 +90,7 @@ pub struct Disk {
     pub size_mib: u32,
 }
 
-/// What a user wants a VM to be like. [`FIELDS`](super::FIELDS) says what may change when.
+/// The desired configuration of a VM. [`FIELDS`](super::FIELDS) says when each field can change.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct VmSpec {
@@ -100,72 +100,71 @@ pub struct VmSpec {
     pub memory_mib: u32,
     /// The image it boots from.
     pub image: Name,
-    /// Size of the disk the image brings, MiB; 0 keeps the image's own size.
+    /// Size of the root disk, MiB; 0 keeps the image's size.
     #[serde(default)]
     pub root_disk_mib: u32,
     /// Further disks.
     #[serde(default)]
     pub disks: Vec<Disk>,
-    /// The pool in which its disks lie; none for disks on its host.
+    /// The pool that holds its disks; `None` for disks on its host.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pool: Option<Name>,
-    /// Network cards; none is a VM without a network.
+    /// Its NICs; empty for a VM without a network.
     #[serde(default)]
     pub nics: Vec<Nic>,
     /// Appended to the kernel command line; only for images that are a kernel with an initrd.
     #[serde(default)]
     pub cmdline: String,
-    /// The CPU that the guest sees: empty for [`CPU_DEFAULT`](super::CPU_DEFAULT), `host` for all that its host has,
-    /// or the name of a level or model.
+    /// The CPU that the guest sees: empty for [`CPU_DEFAULT`](super::CPU_DEFAULT), `host` for all features of its
+    /// host's CPU, or the name of a level or model.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub cpu: String,
-    /// What starts its operating system.
+    /// The firmware that boots it.
     #[serde(default, skip_serializing_if = "is_default")]
     pub firmware: Firmware,
     /// Whether it has a TPM 2.0.
     #[serde(default, skip_serializing_if = "is_default")]
     pub tpm: bool,
-    /// How it sees its disks.
+    /// The bus of its disks.
     #[serde(default, skip_serializing_if = "is_default")]
     pub disk_bus: DiskBus,
     /// cloud-init user data, handed over as a NoCloud seed.
     #[serde(default)]
     pub user_data: UserData,
-    /// cloud-init network configuration, in the same seed; empty to ask for addresses by DHCP on all cards.
+    /// cloud-init network configuration, in the same seed. Empty: DHCP on all NICs.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub network_config: String,
     /// When a guest that ended by itself is started again.
     #[serde(default)]
     pub run_policy: RunPolicy,
-    /// What becomes of it when its host is lost.
+    /// What happens to it when its host is lost.
     #[serde(default)]
     pub failover: Failover,
-    /// Of VMs that are to be started elsewhere the one with the higher priority goes first, 0 to
-    /// [`PRIORITY_MAX`](crate::limit::PRIORITY_MAX).
+    /// 0 to [`PRIORITY_MAX`](crate::limit::PRIORITY_MAX). Higher priorities fail over first.
     #[serde(default = "default_priority")]
     pub failover_priority: u8,
-    /// VMs of the same project that are started elsewhere before it, if they are to be.
+    /// VMs of the same project that go first if they are also failing over.
     #[serde(default)]
     pub failover_after: Vec<Name>,
     /// Refuses deletion until it is switched off.
     #[serde(default)]
     pub deletion_protection: bool,
-    /// The one host it may be placed on. A pinned VM passes every other rule too.
+    /// Pins the VM to this host. All other placement rules still apply.
     #[serde(default)]
     pub host: Option<Name>,
     /// Labels, for selectors.
     #[serde(default)]
     pub labels: Labels,
-    /// Where it is to be.
+    /// Host labels, affinity and scoring for its placement.
     #[serde(default, skip_serializing_if = "PlacementRules::is_default")]
     pub placement: PlacementRules,
-    /// What may be rented for it when machines of our own are full; none for nothing.
+    /// What may be rented for it when the cluster's own hosts are full. `None`: nothing.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rent: Option<Rent>,
 }
 
 impl VmSpec {
-    /// Of this size, from this image, and nothing else said.
+    /// Creates a spec with this image and size, and defaults for all other fields.
     #[must_use]
     pub fn new(image: Name, vcpus: u32, memory_mib: u32) -> VmSpec {
         VmSpec {
@@ -202,7 +201,7 @@ impl VmSpec {
         labels.into_iter().flat_map(Labels::keys).chain(&rules.domain)
     }
 
-    /// Bytes of its texts of any length.
+    /// The bytes in its variable-length fields.
     #[must_use]
     pub fn text_bytes(&self) -> usize {
         let labels = self.labels.iter().map(|(label, value)| label.as_str().len() + value.len());
@@ -227,13 +226,13 @@ impl VmSpec {
             .needs(label::feature(self.label_keys()))
     }
 
-    /// Whether it has a disk that is as large as the one of its image.
+    /// Whether the root disk keeps the image's size.
     #[must_use]
     pub const fn has_disk_of_image(&self) -> bool {
         self.root_disk_mib == 0
     }
 
-    /// Disk space the VM may come to use on its host, MiB, beside a disk that is as large as the one of its image.
+    /// The disk space that the VM may use on its host, MiB. Excludes a root disk that keeps the image's size.
     #[must_use]
     pub fn disk_mib(&self) -> u64 {
         if self.pool.is_some() {

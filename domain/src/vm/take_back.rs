@@ -1,4 +1,4 @@
-//! Taking back what an operation wanted of its VM, since somebody cancelled or abandoned it.
+//! Restores a VM's desired state after its operation was cancelled or abandoned.
 
 use std::sync::Arc;
 
@@ -22,14 +22,14 @@ pub(crate) fn may_take_back(state: &State, operation: &Operation) -> Result<(), 
     }
 }
 
-/// What was wanted of the VM before its operation is wanted again.
+/// Restores the desired state that the VM had before `operation`.
 pub(crate) fn take_back(draft: &mut Draft, operation: &Operation) {
     let state = draft.state();
     let Some(vm) = operation.vm().and_then(|vm| state.vms.get(&vm)) else { return };
     let mut vm = Vm::clone(vm);
     match operation.kind {
         Kind::Create | Kind::Start | Kind::Stop | Kind::Kill | Kind::Pause | Kind::Resume => {
-            // A guest that was there before its VM stays as it is.
+            // Cancelling an adoption leaves the guest as it is, instead of deleting it.
             let as_it_is = vm.is_taken_over().then_some(vm.desired);
             let Some(before) = operation.before.or(as_it_is) else {
                 deletion::begin(&mut vm);
@@ -37,8 +37,8 @@ pub(crate) fn take_back(draft: &mut Draft, operation: &Operation) {
             };
             vm.desired = if before == Desired::Killed { Desired::Stopped } else { before };
             if operation.kind == Kind::Stop && operation.status != Status::Queued {
-                // What the guest was asked cannot be taken back, nor a call that is on its way: if it goes
-                // down, it is started again.
+                // A shutdown request that was sent, or is in flight, cannot be recalled. If the guest shuts down, it is
+                // started again.
                 let late_ms = limit::DRIVER_CALL_MS_MAX + state.setting(Key::StopGraceMs);
                 vm.stop_recalled_until_ms = state.now_ms + late_ms;
             }
@@ -47,7 +47,7 @@ pub(crate) fn take_back(draft: &mut Draft, operation: &Operation) {
             vm.reboots = state.instance_of(vm.id).map_or(vm.reboots, |instance| instance.reboots);
         }
         Kind::Failover => vm.desired = Desired::Stopped,
-        // Its host goes on with it.
+        // The host still applies the disk change.
         Kind::Snapshot | Kind::Rollback | Kind::Attach | Kind::Detach => return,
         Kind::Migrate
         | Kind::Delete

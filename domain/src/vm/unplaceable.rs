@@ -1,17 +1,17 @@
-//! Why no host takes a VM, in words. They lie in texts that people of one project read too, who are not told which
-//! hosts there are, and how full they are.
+//! Messages for VMs that no host can run. Project members read them too, but must not learn which hosts exist or how
+//! full they are.
 
-/// What comes before the reasons.
+/// The prefix by which the host details are found and redacted.
 const BEGINS: &str = "no host of ";
 const ENDS: &str = "no host can run it at present";
 
-/// The sentence for who may know of all hosts: of so many, each has one of the reasons.
+/// The message for callers who may see hosts: the number of hosts, and the reasons by host count.
 #[must_use]
 pub fn unplaceable_message(hosts: usize, reasons: &str) -> String {
     format!("{BEGINS}{hosts} can run it: {reasons}")
 }
 
-/// The same text for people of one project: it ends where the reasons begin.
+/// Redacts a message for project members, by cutting off the number of hosts and the reasons.
 #[must_use]
 pub fn without_hosts(text: &str) -> String {
     match text.split_once(BEGINS) {
@@ -25,7 +25,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_project_is_not_told_of_hosts() {
+    fn host_details_are_redacted_for_projects() {
         let why = unplaceable_message(5, "3 cordoned, 2 without enough memory");
         let check = |text: &str, expected: &str| assert_eq!(without_hosts(text), expected);
         check("", "");

@@ -1,4 +1,4 @@
-//! Changes of what a VM is to be, and what its host says to them.
+//! Spec updates, and the checks that the VM's host can accommodate them.
 
 use std::sync::Arc;
 
@@ -69,13 +69,14 @@ pub(super) fn update(
     }
     draft.put(vm);
     if !draft.state().has(Feature::EagerRechecks) {
-        // In protocol 4 no operation ends by that.
+        // In protocol 4, an update never ends an operation.
         draft.cancel_recheck(Recheck::Vm(id));
     }
     Ok(())
 }
 
-/// Whether the host of the VM changes disks and cards at once. New cards of one that is busy wait for its next start.
+/// Whether the VM's host can change its disks and NICs at once. If the VM is busy, a change of only its NICs waits for
+/// the next start.
 fn can_reconfigure(state: &State, vm: &Vm, spec: &VmSpec) -> bool {
     let disks = |spec: &VmSpec| (spec.root_disk_mib, spec.disks.clone());
     let is_free = vm.operation.is_none() || disks(spec) != disks(&vm.spec);
@@ -83,7 +84,7 @@ fn can_reconfigure(state: &State, vm: &Vm, spec: &VmSpec) -> bool {
     is_free && state.has(Feature::DiskChanges) && can()
 }
 
-/// Refuses a failover that would leave disks behind which people count on.
+/// Refuses a failover mode under which a failover would lose the VM's data.
 fn may_go(state: &State, vm: &Vm, spec: &VmSpec) -> Result<(), Rejected> {
     let volume = state.volumes_of(vm.id).find(|volume| volume.takes().is_some());
     let message = match (spec.failover, volume) {
@@ -94,7 +95,7 @@ fn may_go(state: &State, vm: &Vm, spec: &VmSpec) -> Result<(), Rejected> {
         (Failover::Rebuild | Failover::Restart, None) if vm.copies.come_to_host() => {
             "its disks are being moved to its host; cancel the move first".to_owned()
         }
-        // Once its host is lost, nothing else brings it back.
+        // Allowed once the host is lost, since nothing else can bring the VM back.
         (Failover::Rebuild, None)
             if vm.copies.moving.is_some() && state.host_of(vm).is_some_and(|host| host.is_reachable()) =>
         {
@@ -130,7 +131,7 @@ fn runs(state: &State, id: VmId, spec: &VmSpec) -> Result<(), Rejected> {
     }
 }
 
-/// Refuses what the host of the VM's instance has no room for: the next start cannot overbook it.
+/// Refuses a change that does not fit on the instance's host, so that the next start cannot overcommit it.
 pub(super) fn fits(state: &State, vm: &Vm) -> Result<(), Rejected> {
     let Some(instance) = state.instance_of(vm.id) else { return Ok(()) };
     let Some(host) = state.hosts.get(&instance.host) else { return Ok(()) };
@@ -145,7 +146,7 @@ pub(super) fn fits(state: &State, vm: &Vm) -> Result<(), Rejected> {
     let used = state.used_on(host.id);
     let mut whole = host.allocatable();
     if state.has(Feature::ResizeOnFullHost) {
-        // Whatever the host is short of already, this may ask for less of it, or as much.
+        // On a host that is already overcommitted, the VM may keep or reduce its allocation.
         whole = whole.at_least(used);
     }
     let lacks_space = state.has(Feature::FreeSpaceChecks)

@@ -1,8 +1,8 @@
-//! What a guest is told by cloud-init: mostly a text, and kept as one then.
+//! cloud-init user data.
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 
-/// Bytes of any kind. Those that are a text are written as a text.
+/// Arbitrary bytes. Valid UTF-8 is serialized as a string.
 #[derive(Clone, Default, PartialEq, Eq)]
 pub struct UserData(Vec<u8>);
 
@@ -13,13 +13,13 @@ impl UserData {
         &self.0
     }
 
-    /// The text, if it is one.
+    /// The data as a string, if it is valid UTF-8.
     #[must_use]
     pub fn as_text(&self) -> Option<&str> {
         std::str::from_utf8(&self.0).ok()
     }
 
-    /// Whether there is none.
+    /// Whether it has no bytes.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
@@ -38,7 +38,7 @@ impl From<&[u8]> for UserData {
     }
 }
 
-/// It may hold secrets.
+/// Shows only the length, since the data may hold secrets.
 impl std::fmt::Debug for UserData {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         write!(f, "{} bytes", self.0.len())
@@ -81,7 +81,7 @@ mod tests {
     use crate::codec::{decode, encode};
 
     #[test]
-    fn a_text_is_written_as_it_always_was() {
+    fn utf8_is_encoded_as_a_string_and_other_data_as_bytes() {
         let text = "#cloud-config\nhostname: wéb\n".to_owned();
         let data = UserData::from(text.clone());
         assert_eq!(encode(&data), encode(&text));

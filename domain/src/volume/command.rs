@@ -1,4 +1,4 @@
-//! What may be asked of, and told about, volumes.
+//! Commands about volumes, and hosts' reports about disk files.
 
 use serde::{Deserialize, Serialize};
 
@@ -14,11 +14,11 @@ use crate::{
     table::Resource,
 };
 
-/// What may be asked of, and told about, volumes. Since protocol 5.
+/// A command about a volume, or a host's report about disk files. Since protocol 5.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub enum VolumeCommand {
-    /// Promise a new one.
+    /// Create a volume.
     Create {
         /// The new volume's id, minted by the proposer.
         volume: VolumeId,
@@ -28,12 +28,12 @@ pub enum VolumeCommand {
         name: Name,
         /// Its size, MiB.
         size_mib: u32,
-        /// The pool in which it is to lie.
+        /// The pool that will hold it.
         pool: Option<Name>,
         /// Whether it is deleted with the VM that has it.
         goes_with_vm: bool,
     },
-    /// Change it; what is absent stays.
+    /// Change a volume. Fields that are `None` stay unchanged.
     Update {
         /// The volume.
         volume: VolumeId,
@@ -44,14 +44,14 @@ pub enum VolumeCommand {
         /// The revision that the change is based on.
         etag: Option<Revision>,
     },
-    /// Remove it with all that is on it.
+    /// Delete a volume with its data.
     Delete {
         /// The volume.
         volume: VolumeId,
         /// The revision that the decision is based on.
         etag: Option<Revision>,
     },
-    /// Give it to a VM.
+    /// Attach it to a VM.
     Attach {
         /// The volume.
         volume: VolumeId,
@@ -60,7 +60,7 @@ pub enum VolumeCommand {
         /// The operation's id.
         operation: OperationId,
     },
-    /// Take it back from the VM that has it.
+    /// Detach it from its VM.
     Detach {
         /// The volume.
         volume: VolumeId,
@@ -71,18 +71,18 @@ pub enum VolumeCommand {
     Move {
         /// The volume.
         volume: VolumeId,
-        /// The pool; none for the host.
+        /// The target pool; `None` for the host.
         pool: Option<Name>,
         /// The operation's id.
         operation: OperationId,
     },
-    /// How far a host is with a copy.
+    /// A host's progress report for a copy.
     Copied {
-        /// Whose files it copies.
+        /// The owner of the files.
         of: Whose,
         /// The number of the copy.
         copy: u64,
-        /// How far it is.
+        /// The copy's progress or result.
         copied: Copied,
     },
     /// Hosts have removed these copies. [`VolumeCommand::FilesRemoved`] replaces it from protocol 6 on.

@@ -1,4 +1,4 @@
-//! The rules of volumes.
+//! Handlers of volume commands.
 
 use std::sync::Arc;
 
@@ -18,7 +18,6 @@ use crate::{
     vm::{self, Vm},
 };
 
-/// Decides about volumes.
 pub(super) fn decide(draft: &mut Draft, command: VolumeCommand) -> Result<(), Rejected> {
     match command {
         VolumeCommand::Create { volume, project, name, size_mib, pool, goes_with_vm } => {
@@ -97,7 +96,7 @@ fn create(draft: &mut Draft, volume: Volume) -> Result<(), Rejected> {
     Ok(())
 }
 
-/// Why a volume of `project` cannot go to a pool.
+/// Why a volume of `project` cannot use a pool.
 pub(super) fn wrong_pool(
     state: &State,
     offers: Option<&Offers>,
@@ -209,7 +208,7 @@ fn attach(
     Ok(())
 }
 
-/// Where the volume lies when the VM on this host has it.
+/// Where the volume is stored if it is attached to this VM on this host.
 fn place(volume: &Volume, vm: &Vm, host: &Host) -> Result<Place, Rejected> {
     let refuse = |why: String| {
         let message = format!("VM {} cannot have volume {}: {why}", vm.name, volume.name);
@@ -236,7 +235,7 @@ fn place(volume: &Volume, vm: &Vm, host: &Host) -> Result<Place, Rejected> {
     }
 }
 
-/// Refuses what the volume's host has no room for.
+/// Refuses a change that does not fit on the volume's host.
 pub(super) fn fits(state: &State, host: &Host, old: &Volume, new: &Volume) -> Result<(), Rejected> {
     let amount = |row: &Volume| row.takes().map(|(_, takes)| takes).unwrap_or_default();
     let more = amount(new).minus(amount(old));
@@ -273,7 +272,7 @@ fn detach(draft: &mut Draft, id: VolumeId, operation: OperationId) -> Result<(),
     Ok(())
 }
 
-/// The volume, unless it is on its way out, was changed since `etag`, or is being moved.
+/// The volume, unless it is being deleted or moved, or has changed since `etag`.
 pub(super) fn existing(
     state: &State,
     id: VolumeId,

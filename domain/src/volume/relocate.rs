@@ -18,7 +18,7 @@ use crate::{
     vm,
 };
 
-/// Has a host copy the files of a volume: that of the VM that has it, or any that sees both places.
+/// Starts moving a volume. Its VM's host copies the files; without a VM, any host that sees both locations does.
 pub(super) fn begin(
     draft: &mut Draft,
     id: VolumeId,
@@ -57,7 +57,7 @@ pub(super) fn begin(
     Ok(())
 }
 
-/// Why nothing else can be done with a volume for now.
+/// The refusal of a command for a volume that is being moved.
 pub(super) fn is_moving(state: &State, volume: &Volume, moving: &Moving) -> Rejected {
     let host = state.hosts.get(&moving.host);
     let message = match host.filter(|host| moving.pivots && !host.is_reachable()) {
@@ -75,7 +75,8 @@ pub(super) fn is_moving(state: &State, volume: &Volume, moving: &Moving) -> Reje
     Rejected::new(Reason::VolumeInUse, message)
 }
 
-/// Ends a move for the deletion of the volume with all its copies. People cancel it first, as long as they can.
+/// Ends an irreversible move, so that the volume can be deleted with all its copies. Refuses if the move can still be
+/// cancelled: the user must do that first.
 pub(super) fn give_way(draft: &mut Draft, volume: &Volume) -> Result<(), Rejected> {
     let Some(moving) = &volume.copies.moving else { return Ok(()) };
     if !moving.pivots {
@@ -96,7 +97,7 @@ fn refuse_pool(wrong: Option<String>) -> Result<(), Rejected> {
     Rejected::unless_empty(wrong.map(|wrong| Violation::new("pool", wrong)).into_iter().collect())
 }
 
-/// One that was never made only changes its mind.
+/// Changes the pool of a volume that has no files yet. Nothing is copied.
 fn promise(draft: &mut Draft, old: &Volume, pool: Option<Name>) -> Result<(), Rejected> {
     if let Some(pool) = &pool {
         pool::expect_room(draft.state(), pool, None, old.size_mib.into())?;
@@ -106,7 +107,7 @@ fn promise(draft: &mut Draft, old: &Volume, pool: Option<Name>) -> Result<(), Re
     Ok(())
 }
 
-/// Who moves a volume that no VM has, and where it goes.
+/// Chooses the copying host and the destination for a volume that is not attached.
 fn way(
     state: &State,
     old: &Volume,

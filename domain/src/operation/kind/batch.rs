@@ -1,10 +1,10 @@
-//! The kind `batch`: many VMs are started, stopped or otherwise changed at once.
+//! The kind `batch`: starts, stops or otherwise changes many VMs at once.
 //!
-//! | step | what is wanted | undo | done when |
+//! | step | goal | undo | done when |
 //! |---|---|---|---|
-//! | each | what was asked, of each VM by a child of this | those that can be are cancelled | the last of them has ended |
+//! | each | a child operation applies the action to each VM | cancel the children that allow it | the last child has ended |
 //!
-//! A VM that cannot do it has a child that has ended, with the reason; the others go on.
+//! A VM that refuses the action gets an ended child with the reason. The others continue.
 
 use super::{Definition, ORDINARY, StepName};
 

@@ -1,10 +1,10 @@
-//! The kind `create`: a VM is made, and started if asked.
+//! The kind `create`: creates a VM, and starts it if requested.
 //!
-//! | step | what is wanted | undo | done when | why in this order |
+//! | step | goal | undo | done when | why in this order |
 //! |---|---|---|---|---|
-//! | place | a host with room | forget the VM | it is placed | nothing is made before it is booked |
-//! | prepare | disks and a definition | remove them | the instance is ready | what is not whole is not started |
-//! | start | the guest | end it, remove the instance | it runs, or is to stay stopped | |
+//! | place | a host with capacity | delete the VM | it is placed | nothing is created before capacity is allocated |
+//! | prepare | disks and a definition | remove them | the instance is ready | an incomplete instance must not start |
+//! | start | a running guest | stop it, remove the instance | it runs, or should stay stopped | |
 //!
 //! There is no point of no return: until the end a cancel removes the VM.
 

@@ -1,10 +1,10 @@
-//! The kind `delete`: the VM is removed.
+//! The kind `delete`: removes the VM.
 //!
-//! | step | what is wanted | undo | done when |
+//! | step | goal | undo | done when |
 //! |---|---|---|---|
-//! | release | no guest, no disks, no definition | none: disks do not come back | every instance is gone |
+//! | release | guest, disks and definition are removed | none: disks cannot be restored | every instance is removed |
 //!
-//! It overtakes what is under way. The end is told by the VM's row going, not by an instance.
+//! It supersedes the VM's current operation. It ends when the VM's row is deleted, not on an instance's report.
 
 use super::{Definition, ORDINARY, StepName};
 

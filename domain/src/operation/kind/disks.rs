@@ -1,12 +1,12 @@
 //! The kinds that change a VM's disks: `snapshot`, `rollback`, `attach` and `detach`.
 //!
-//! | step | what is wanted | undo | done when |
+//! | step | goal | undo | done when |
 //! |---|---|---|---|
-//! | reconfigure | one change more of the VM's disks | none: the guest may have written since | its host has done as many |
+//! | reconfigure | the VM's next disk change is applied | none: the guest may have written since | the instance's change count has caught up |
 //!
-//! A way back ends the guest first, and starts it again if it ran. What a guest does not give back stays attached: the
-//! operation is then stuck, and is done by the guest's end. A snapshot that was not taken by the end of its operation is
-//! given up, and the operation is rolled back.
+//! A rollback stops the guest first, and starts it again if it was running. A volume that the guest does not release
+//! stays attached: the operation becomes stuck, and the detach completes when the guest stops. A snapshot that was not
+//! taken by the end of its operation is abandoned, and the operation is rolled back.
 
 use super::{Definition, ORDINARY, StepName, is_as_desired};
 

@@ -1,10 +1,10 @@
-//! The kind `drain`: all guests leave a host.
+//! The kind `drain`: migrates all guests off a host.
 //!
-//! | step | what is wanted | undo | done when |
+//! | step | goal | undo | done when |
 //! |---|---|---|---|
-//! | empty | each guest that can leave migrates, as a child of this | those that wait stay; what has left, has left | no instance is on the host |
+//! | empty | a child operation migrates each guest that can move | waiting guests stay; migrated ones do not return | no instance is on the host |
 //!
-//! It is cancelled by having the host take VMs again. What cannot leave keeps it from its end, and is said.
+//! Uncordoning the host cancels it. A guest that cannot move keeps it from finishing, and is reported.
 
 use super::{Class, Definition, ORDINARY, StepName};
 use crate::setting::Key;

@@ -1,12 +1,12 @@
-//! The kind `failover`: a VM is made anew on another host, because its own was lost.
+//! The kind `failover`: recreates a VM on another host, because its own was lost.
 //!
-//! | step | what is wanted | undo | done when | why in this order |
+//! | step | goal | undo | done when | why in this order |
 //! |---|---|---|---|---|
-//! | place | another host with room | none | it is placed | the old instance is given up before, on evidence |
+//! | place | another host with capacity | none | it is placed | the old instance was released first, on evidence |
 //! | prepare | disks and a definition | none | the instance is ready | |
-//! | start | the guest | none | it is as wanted | |
+//! | start | a running guest | none | it is in the desired state | |
 //!
-//! It begins past its point of no return: a lost host does not come back by being asked.
+//! It begins past its point of no return: a cancel cannot bring the lost host back.
 
 use super::{Definition, ORDINARY, StepName, is_as_desired};
 

@@ -1,10 +1,10 @@
-//! The kind `kill`: the guest's power is cut.
+//! The kind `kill`: cuts the guest's power.
 //!
-//! | step | what is wanted | undo | done when |
+//! | step | goal | undo | done when |
 //! |---|---|---|---|
-//! | kill | no process | none: what is destroyed first is what one would want back | the guest has ended |
+//! | kill | the guest's process has ended | none: the guest's memory is lost | the guest has ended |
 //!
-//! It overtakes what is under way and waits for no worker: who cuts the power has a reason.
+//! It is urgent: it supersedes the VM's current operation and does not wait for a worker.
 
 use super::{Definition, ORDINARY, StepName, is_at_rest};
 

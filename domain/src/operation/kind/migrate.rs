@@ -1,5 +1,5 @@
-//! The kind `migrate`: a VM moves to another host. Its steps, and what is undone and when,
-//! are in [`super::super::migration`]: two instances need rules of their own.
+//! The kind `migrate`: moves a VM to another host. It involves two instances, so its steps and rollback are described
+//! separately, in [`super::super::migration`].
 
 use super::{Class, Definition, ORDINARY, StepName};
 use crate::setting::Key;

@@ -1,10 +1,10 @@
-//! The kind `notify`: people are told of alerts that fire, or are over.
+//! The kind `notify`: sends notifications about firing and resolved alerts.
 //!
-//! | step | what is wanted | undo | done when |
+//! | step | goal | undo | done when |
 //! |---|---|---|---|
-//! | tell | every receiver has taken it | nothing to undo | the leading node says so; it tries again until its retries are used up |
+//! | tell | every receiver has accepted the notification | nothing to undo | the leader reports success; it retries until its retries are used up |
 //!
-//! It is never stuck: what could not be told is told by another one later, as it is then.
+//! It never becomes stuck. If it fails, a later operation sends the alerts as they are by then.
 
 use super::{Class, Definition, ORDINARY, StepName};
 use crate::setting::Key;
@@ -12,7 +12,7 @@ use crate::setting::Key;
 pub(super) const DEFINITION: Definition = Definition {
     name: "notify",
     class: Class::MonitoringAlerts,
-    // What is asked of drivers can wait.
+    // Goes before probes, which can wait.
     priority: 80,
     deadline: Key::NoticeDeadlineMs,
     steps: &[StepName::Tell],

@@ -1,8 +1,8 @@
-//! The kind `pause`: the guest stands still in memory.
+//! The kind `pause`: suspends the guest in memory.
 //!
-//! | step | what is wanted | undo | done when |
+//! | step | goal | undo | done when |
 //! |---|---|---|---|
-//! | pause | no processor runs | it goes on | it stands still |
+//! | pause | no vCPU runs | resume the guest | it is paused |
 
 use super::{Definition, ORDINARY, StepName};
 use crate::instance::Phase;

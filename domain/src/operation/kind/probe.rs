@@ -1,15 +1,15 @@
-//! The kind `probe`: hosts' drivers are asked whether they answer.
+//! The kind `probe`: checks whether hosts' drivers respond.
 //!
-//! | step | what is wanted | undo | done when |
+//! | step | goal | undo | done when |
 //! |---|---|---|---|
-//! | ask | the driver says what its host has | nothing to undo | it has answered, or failed three times |
+//! | ask | the driver describes its host | nothing to undo | it has responded, or failed three times |
 //!
-//! Of several hosts each is a child; the parent ends with the last of them.
+//! Each host gets a child operation. The parent ends with the last child.
 
 use super::{Class, Definition, ORDINARY, StepName};
 use crate::setting::Key;
 
-/// Failures after which a driver counts as one that does not answer.
+/// Failures after which a driver counts as unreachable.
 pub const RETRIES: u32 = 3;
 
 pub(super) const DEFINITION: Definition = Definition {

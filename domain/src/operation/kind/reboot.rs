@@ -1,9 +1,9 @@
-//! The kind `reboot`: the guest shuts down, by force after a grace period, and starts again with the VM's newest spec.
-//! A reset restarts it within its instance and asks nobody.
+//! The kind `reboot`: shuts the guest down, by force after a grace period, and starts it with the VM's newest spec. A
+//! reset restarts the guest within its instance, without a shutdown.
 //!
-//! | step | what is wanted | undo | done when |
+//! | step | goal | undo | done when |
 //! |---|---|---|---|
-//! | reboot | one reboot more than before | none: it was asked already | the instance has had as many, and runs |
+//! | reboot | the reboot count rises by one | none: the request was already sent | the instance has reached that count, and runs |
 
 use super::{Definition, ORDINARY, StepName};
 use crate::instance::Phase;

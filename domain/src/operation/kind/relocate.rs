@@ -1,10 +1,10 @@
-//! The kind `move`: the files of a volume, or the disks that a VM was made with, go to another pool or to the VM's host.
+//! The kind `move`: moves a volume's files, or a VM's own disks, to another pool or to the VM's host.
 //!
-//! | step | what is wanted | undo | done when |
+//! | step | goal | undo | done when |
 //! |---|---|---|---|
-//! | copy | a host that sees both places copies the files, and a running guest goes over to them | the copy is removed, and the files stay where they were. Not once the guest may have gone over | the copy is whole, on disk and used |
+//! | copy | a host that sees both locations copies the files, and a running guest pivots to the copy | remove the copy; impossible once the guest may have pivoted | the copy is complete, synced and in use |
 //!
-//! It takes as long as it takes, and ends by itself when it has failed too often.
+//! It has no deadline, but ends after too many failures.
 
 use super::{Definition, ORDINARY, StepName};
 

@@ -1,10 +1,10 @@
-//! The kind `restore`: VMs come back to a host that they left because it was drained.
+//! The kind `restore`: migrates VMs back to the host from which they were drained.
 //!
-//! | step | what is wanted | undo | done when |
+//! | step | goal | undo | done when |
 //! |---|---|---|---|
-//! | return | each guest migrates home, as a child of this | those that wait stay; what has come, has come | the last of them has ended |
+//! | return | a child operation migrates each guest to its home host | waiting guests stay; returned ones do not leave again | the last child has ended |
 //!
-//! A guest that was moved by hand since has no home, and stays where it was put.
+//! A guest that a user has migrated since the drain has no home host, and stays where it is.
 
 use super::{Class, Definition, ORDINARY, StepName};
 use crate::setting::Key;

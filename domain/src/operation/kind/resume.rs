@@ -1,8 +1,8 @@
-//! The kind `resume`: a paused guest goes on.
+//! The kind `resume`: resumes a paused guest.
 //!
-//! | step | what is wanted | undo | done when |
+//! | step | goal | undo | done when |
 //! |---|---|---|---|
-//! | resume | its processors run | it stands still again | it runs |
+//! | resume | its vCPUs run | pause it again | it runs |
 
 use super::{Definition, ORDINARY, StepName};
 use crate::instance::Phase;

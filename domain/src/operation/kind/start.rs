@@ -1,8 +1,8 @@
-//! The kind `start`: the guest runs.
+//! The kind `start`: starts the guest.
 //!
-//! | step | what is wanted | undo | done when |
+//! | step | goal | undo | done when |
 //! |---|---|---|---|
-//! | start | the guest; a paused one goes on | what was wanted before | it runs |
+//! | start | a running guest; a paused one is resumed | restore the previous desired state | it runs |
 
 use super::{Definition, ORDINARY, StepName};
 use crate::instance::Phase;

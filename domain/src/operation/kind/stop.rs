@@ -1,8 +1,8 @@
-//! The kind `stop`: the guest shuts down, by force after a grace period.
+//! The kind `stop`: shuts the guest down, by force after a grace period.
 //!
-//! | step | what is wanted | undo | done when |
+//! | step | goal | undo | done when |
 //! |---|---|---|---|
-//! | shut_down | the guest ends; asked each second, killed after `stop-grace-ms` | what was wanted before | it has ended |
+//! | shut_down | the guest is off; it is asked every second, and killed after `stop-grace-ms` | restore the previous desired state | it has ended |
 
 use super::{Definition, ORDINARY, StepName, is_at_rest};
 

@@ -1,4 +1,4 @@
-//! VMs whose disks begin as another VM's snapshot has them.
+//! Cloning a VM from another VM's snapshot.
 
 use std::sync::Arc;
 
@@ -13,7 +13,7 @@ use crate::{
     vm::{Failover, Vm, VmSpec},
 };
 
-/// A new VM whose disks begin as a snapshot has them.
+/// Creates a VM whose disks start from a snapshot.
 #[expect(clippy::too_many_arguments, reason = "they are the fields of the command")]
 pub(super) fn begin(
     draft: &mut Draft,
@@ -38,12 +38,12 @@ pub(super) fn begin(
     let layer = Layer::begun(draft.revision());
     let copy = source.copies.counts;
     let origin = Some(Origin { vm: source.id, to: found.layer, layer, copy });
-    // The pool is the one in which the snapshot is, whatever has its name elsewhere.
+    // Use the pool that holds the snapshot; its name may mean another pool on other hosts.
     draft.put(Vm { origin, pool: source.pool, adopted: source.adopted, ..Vm::clone(&vm) });
     Ok(())
 }
 
-/// Refuses a spec that does not fit the disks that the VM begins with.
+/// Refuses a spec that does not fit the snapshot's disks.
 fn check_clone(
     source: &Vm,
     snapshot: &Snapshot,
