@@ -1,5 +1,5 @@
-//! Makes the code of the .proto files: messages, gRPC, JSON, REST and the OpenAPI document. No
-//! protoc is needed: protox is a compiler in Rust.
+//! Generates code from the .proto files: messages, gRPC, JSON, REST and the OpenAPI document. It uses protox, a
+//! compiler in Rust, so protoc is not needed.
 
 #[path = "build/access.rs"]
 mod access;
@@ -22,7 +22,7 @@ use protox::prost_reflect::DescriptorPool;
 
 use fields::comment;
 
-/// What never leaves the cluster.
+/// The protocols that are used only within the cluster.
 const INTERNAL: &[&str] = &["novacron/peer/v1/peer.proto", "novacron/driver/v1/driver.proto"];
 /// The folder of the public API. Every .proto file in it is compiled.
 const API: &str = "novacron/v1";
@@ -103,8 +103,8 @@ fn api(root: &Path, out: &Path) -> Result<(), Box<dyn Error>> {
     Ok(())
 }
 
-/// Adds what the generator leaves out: descriptions, tags, who may call, the media type of streams, words and what is
-/// always there.
+/// Adds what the generator leaves out: descriptions, tags, access rules, the media type of streams, enum values and
+/// required fields.
 fn openapi(pool: &DescriptorPool, out: &Path) -> Result<(), Box<dyn Error>> {
     use serde_json::{Value, json};
     let generated = fs::read(out.join(format!("{PACKAGE}.openapi.json")))?;

@@ -1,5 +1,5 @@
-//! What each call needs of its caller, as `option (access)` in the .proto files declares it, and which call REST has
-//! at a path.
+//! Generates the access rule of each call from `option (access)` in the .proto files, and the mapping from REST paths
+//! to calls.
 
 use std::{error::Error, fmt::Write};
 
@@ -17,7 +17,7 @@ pub fn name(method: &MethodDescriptor) -> String {
     format!("{}/{}", method.parent_service().name(), method.name())
 }
 
-/// The role and the scope that a call declares, in the words of access.proto.
+/// The role and scope that a call declares, as the enum names of access.proto.
 pub fn declared(method: &MethodDescriptor) -> Result<(String, String), Box<dyn Error>> {
     let extension = method.parent_pool().get_extension_by_name("novacron.access");
     let extension = extension.ok_or("novacron/access.proto declares no option `access`")?;
@@ -57,8 +57,8 @@ pub fn methods(pool: &DescriptorPool) -> Result<String, Box<dyn Error>> {
     Ok(table + "]")
 }
 
-/// A function that says which call a request over REST is for. It asks the transcoder's own router, whose routes are
-/// called after the method and the number of its service.
+/// Generates the function that maps a REST request to its call. It uses the transcoder's own router, whose routes are
+/// named after the method and its service's number.
 pub fn routes(pool: &DescriptorPool) -> Result<String, Box<dyn Error>> {
     let mut arms = String::new();
     for (number, service) in services(pool).enumerate() {

@@ -46,7 +46,7 @@ pub fn comment(file: &FileDescriptorProto, path: &[i32]) -> Option<String> {
     Some(lines.collect::<Vec<_>>().join(" ").trim().to_owned()).filter(|text| !text.is_empty())
 }
 
-/// The words of `a, b or c`, which stands by itself in a sentence.
+/// Extracts the values of a list `a, b or c`. It must be delimited by `.`, `:`, `;` or the ends of the comment.
 fn words(comment: &str) -> Option<Vec<&str>> {
     let is_word = |word: &&str| {
         let is_small =

@@ -1,11 +1,11 @@
-//! Macros that serve the whole public API by one type, so that a service without an implementation does not compile.
+//! Generates macros that serve the whole public API from one type, so that an unimplemented service does not compile.
 
 use protox::prost_reflect::DescriptorPool;
 
 use crate::access::services;
 
-/// `add_services!` is made from all services, `transcoder!` from those that REST has too, in the order of the
-/// transcoder's own arguments.
+/// `add_services!` covers all services. `transcoder!` covers those with REST routes, in the order of the transcoder's
+/// arguments.
 pub fn macros(all: &DescriptorPool, rest: &DescriptorPool) -> String {
     let grpc = services(all).map(|service| {
         let (name, module) = (service.name(), snake(service.name()));

@@ -1,5 +1,5 @@
-//! How the API's messages and the domain's types become each other: one file per noun. Out is
-//! always possible; in may fail, and then names the fields.
+//! Conversions between API messages and domain types, with a file for each resource. Converting to a message always
+//! succeeds. Reading one may fail, and the error names the invalid fields.
 
 pub mod alert;
 pub mod credential;
@@ -56,34 +56,34 @@ fn change_key(row: &RowKey, object: &str) -> String {
     }
 }
 
-/// Reads a name.
+/// Parses a name.
 ///
 /// # Errors
-/// A violation of `field`.
+/// If it is invalid; reported for `field`.
 pub fn name(field: &str, text: &str) -> Result<Name, Rejected> {
     Name::new(text).map_err(|error| invalid(field, error))
 }
 
-/// Reads the name of a pool; none for a place on a host.
+/// Parses the name of a pool. An empty string gives `None`, which means the host.
 ///
 /// # Errors
-/// A violation of `pool`.
+/// If it is invalid; reported for the field `pool`.
 pub fn pool(text: &str) -> Result<Option<Name>, Rejected> {
     if text.is_empty() { Ok(None) } else { name("pool", text).map(Some) }
 }
 
-/// Reads the key of a label.
+/// Parses the key of a label.
 ///
 /// # Errors
-/// A violation of `field`.
+/// If it is invalid; reported for `field`.
 pub fn label_key(field: &str, text: &str) -> Result<LabelKey, Rejected> {
     LabelKey::new(text).map_err(|error| invalid(field, error))
 }
 
-/// Reads labels.
+/// Parses labels.
 ///
 /// # Errors
-/// A violation of `field`.
+/// If a key is invalid; reported for `field`.
 pub fn labels(
     field: &str,
     labels: impl IntoIterator<Item = (String, String)>,
@@ -91,10 +91,10 @@ pub fn labels(
     labels.into_iter().map(|(key, value)| Ok((label_key(field, &key)?, value))).collect()
 }
 
-/// Reads an id.
+/// Parses an id.
 ///
 /// # Errors
-/// A violation of `field`.
+/// If it is not a UUID; reported for `field`.
 pub fn id<K: TypedUuidKind>(field: &str, text: &str) -> Result<TypedUuid<K>, Rejected> {
     text.parse().map_err(|_| invalid(field, format!("{} is no id", clip(text))))
 }
@@ -106,7 +106,7 @@ pub fn invalid(field: &str, message: impl std::fmt::Display) -> Rejected {
     Rejected { reason: domain::rejected::Reason::Invalid, message, violations: vec![violation] }
 }
 
-/// A wall time for people, RFC 3339; empty for 0.
+/// Formats a wall time as RFC 3339; empty for 0.
 #[must_use]
 pub fn time(wall_ms: u64) -> String {
     let instant = i64::try_from(wall_ms).ok().filter(|ms| *ms > 0);
@@ -114,7 +114,7 @@ pub fn time(wall_ms: u64) -> String {
     instant.map(|instant| format!("{instant:.3}")).unwrap_or_default()
 }
 
-/// The beginning of a text somebody sent, for a message.
+/// Shortens a caller's input for an error message.
 fn clip(text: &str) -> String {
     text.chars().take(64).collect()
 }

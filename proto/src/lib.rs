@@ -1,5 +1,5 @@
-//! The language at NovaCron's doors: the code made from the .proto files, and how the API's messages
-//! and the domain's types become each other.
+//! NovaCron's protocols: the code generated from the .proto files, and conversions between API messages and domain
+//! types.
 
 pub mod convert;
 mod method;
@@ -8,7 +8,7 @@ mod shared;
 pub use method::{METHODS, Method, Needs, Reach};
 pub use shared::Shared;
 
-/// What nodes say to each other.
+/// The protocol between nodes.
 #[allow(
     missing_docs,
     clippy::all,
@@ -19,7 +19,7 @@ pub mod peer {
     tonic::include_proto!("novacron.peer.v1");
 }
 
-/// What a node and its driver processes say to each other.
+/// The protocol between a node and its driver processes.
 #[allow(
     missing_docs,
     clippy::all,
@@ -50,7 +50,7 @@ pub mod novacron {
 }
 pub use novacron::v1;
 
-/// The REST face of the public API.
+/// The REST transcoding of the public API.
 #[allow(
     missing_docs,
     clippy::all,
@@ -80,5 +80,5 @@ include!(concat!(env!("OUT_DIR"), "/changes.rs"));
 /// The public API's descriptors, for gRPC reflection.
 pub const DESCRIPTORS: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/descriptors.bin"));
 
-/// The OpenAPI 3.1 document of the REST face.
+/// The OpenAPI 3.1 document of the REST API.
 pub const OPENAPI: &str = include_str!(concat!(env!("OUT_DIR"), "/openapi.json"));

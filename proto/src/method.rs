@@ -1,4 +1,4 @@
-//! The calls of the public API, and what each needs of its caller: the .proto files declare it.
+//! The calls of the public API and their access rules, as the .proto files declare them.
 
 use domain::principal::Role;
 
@@ -7,27 +7,27 @@ use domain::principal::Role;
 pub struct Method {
     /// `Service/Method`.
     pub name: &'static str,
-    /// What it needs of its caller.
+    /// Its access rule.
     pub needs: Needs,
 }
 
-/// What a call needs of its caller.
+/// The access rule of a call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Needs {
-    /// Nothing.
+    /// No authentication.
     Nothing,
     /// No credential: the request carries a join token.
     JoinToken,
-    /// No credential: the request carries what a session is opened with.
+    /// No credential in the header: the request carries the secret or code that opens a session.
     SignIn,
     /// A credential with at least this role.
     Role(Role, Reach),
 }
 
-/// How far the role must reach.
+/// The scope in which the caller needs the role.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Reach {
-    /// One project is enough: the call is about what that may see.
+    /// One project is enough. The call is then limited to what that project may see.
     Project,
     /// The whole cluster.
     Cluster,
@@ -43,8 +43,8 @@ impl Method {
         METHODS.iter().find(|method| method.name == name)
     }
 
-    /// The call that a request is for. Both faces go by the path: what kind of content a request says it has does not
-    /// count.
+    /// The call that a gRPC or REST request is for. It is found by the path, never by the content type that the request
+    /// claims.
     #[must_use]
     pub fn of(verb: &str, path: &str) -> Option<&'static Method> {
         let name = path.strip_prefix("/novacron.v1.").or_else(|| crate::rest::called(verb, path));

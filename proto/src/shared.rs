@@ -1,4 +1,4 @@
-//! Messages that many are sent.
+//! Messages that are sent to many receivers.
 
 use std::{
     ops::Deref,
@@ -14,7 +14,7 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use crate::v1::Event;
 
-/// A message that is encoded once, however many are sent it.
+/// A message that is encoded once, however many receivers it has.
 #[derive(Clone, Debug, Default)]
 pub struct Shared<M>(Arc<Encoded<M>>);
 
@@ -25,7 +25,7 @@ struct Encoded<M> {
 }
 
 impl<M: Clone> Shared<M> {
-    /// The message by itself.
+    /// Unwraps the message, cloning it if it is still shared.
     #[must_use]
     pub fn into_inner(self) -> M {
         Arc::unwrap_or_clone(self.0).message
@@ -96,7 +96,7 @@ impl<'de, M: Deserialize<'de>> Deserialize<'de> for Shared<M> {
     }
 }
 
-/// What a watch sends, as `event.proto` has it.
+/// A message of a watch. It must match `event.proto`.
 #[derive(Clone, PartialEq, Message)]
 pub struct WatchResponse {
     /// An event, or a bookmark: everything up to its revision was sent.
@@ -112,11 +112,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_shared_message_is_the_message_on_the_wire() {
+    fn shared_message_encodes_like_the_plain_one() {
         let event = |revision| Event { revision, author: "node:1".to_owned(), ..Event::default() };
         let shared = Shared::from(event(7));
         assert_eq!(shared.encode_to_vec(), event(7).encode_to_vec());
-        // What comes later replaces what was encoded before.
+        // A merge discards the cached encoding.
         let mut merged = shared.clone();
         merged.merge(&*event(8).encode_to_vec()).unwrap();
         assert_eq!(merged.encode_to_vec(), event(8).encode_to_vec());

@@ -88,7 +88,7 @@ fn text(name: Option<&Name>) -> String {
     name.map(ToString::to_string).unwrap_or_default()
 }
 
-/// The name of a credential, while it is there.
+/// A principal's display name. A credential that no longer exists is shown by its id.
 fn author(state: &State, principal: &Principal) -> String {
     match principal {
         Principal::Credential(id) => {
@@ -100,10 +100,10 @@ fn author(state: &State, principal: &Principal) -> String {
     }
 }
 
-/// Reads the command that makes a rule be like this. Amounts are checked where it is decided.
+/// Builds the command that sets a rule. Its handler checks the numeric ranges.
 ///
 /// # Errors
-/// The field that is wrong.
+/// If a name, a label, the signal, the test or the severity is invalid.
 pub fn read_rule(named: &str, rule: v1::AlertRule) -> Result<AlertCommand, Rejected> {
     let signal = Signal::ALL.into_iter().find(|signal| signal.as_str() == rule.signal);
     let signal = signal.ok_or_else(|| {
@@ -138,10 +138,10 @@ pub fn read_rule(named: &str, rule: v1::AlertRule) -> Result<AlertCommand, Rejec
     })))
 }
 
-/// Reads the command that makes a silence be like this.
+/// Builds the command that sets a silence.
 ///
 /// # Errors
-/// The field that is wrong.
+/// If a name or the end time is invalid.
 pub fn read_silence(named: &str, what: v1::Silence) -> Result<AlertCommand, Rejected> {
     let until = what.until.parse::<jiff::Timestamp>();
     let until =

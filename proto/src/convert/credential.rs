@@ -21,10 +21,10 @@ pub fn credential(credential: &Credential) -> v1::Credential {
     }
 }
 
-/// Reads a role.
+/// Parses a role.
 ///
 /// # Errors
-/// When there is none of that name.
+/// If no role has that name.
 pub fn read_role(text: &str) -> Result<Role, Rejected> {
     let role = Role::ALL.into_iter().find(|role| role.as_str() == text);
     role.ok_or_else(|| invalid("role", "use viewer, operator or admin"))

@@ -1,4 +1,4 @@
-//! The data key, as far as people see it.
+//! The data key's status, without the key itself.
 
 use domain::State;
 

@@ -15,9 +15,9 @@ use domain::{
 use super::{alert, host, image, lock, operation, time, vm};
 use crate::v1;
 
-/// An event as the API shows it. What belongs to rows around the changed one (a VM's phase depends
-/// on its instance and its host) is shown as it is in `state`, which is at least as new as the event. `names` are those
-/// of what the event deletes; of its changes there are those that are `wanted`.
+/// An event as the API shows it, with only the changes that `wanted` accepts. Values derived from other rows, such as a
+/// VM's phase, come from `state`, which is at least as new as the event. `names` has the names of the objects that the
+/// event deletes.
 #[must_use]
 pub fn event(
     state: &State,
@@ -65,7 +65,7 @@ fn change(state: &State, event: &Event, row: &Change) -> Option<v1::Change> {
         deleted: row.is_delete(),
         ..Default::default()
     };
-    // Of some nouns the whole object is shown.
+    // For some resources the change includes the whole object.
     if let Change::Vm(Row::Put(row)) = row {
         change.vm = Some(vm::vm(state, row).into());
     } else if let Change::Operation(Row::Put(row)) = row {
@@ -82,8 +82,8 @@ fn change(state: &State, event: &Event, row: &Change) -> Option<v1::Change> {
     Some(change)
 }
 
-/// A changed instance is a changed VM, unless the event has the VM's own change too. Of a VM that is gone by now there
-/// is nothing to show, but that something changed: whoever reads later is sent no less.
+/// Shows a changed instance as a change of its VM, unless the event changes the VM too. If the VM has been deleted
+/// since, the change is sent without the object, so that late readers get the same changes.
 fn instance(
     state: &State,
     event: &Event,

@@ -38,7 +38,7 @@ fn file(file: &File) -> v1::ImageFile {
 /// Reads a file of an image.
 ///
 /// # Errors
-/// The field that cannot be read.
+/// If its part or its SHA-256 is invalid.
 pub fn read_file(file: &v1::ImageFile) -> Result<File, Rejected> {
     let part = Part::named(&file.part)
         .ok_or_else(|| invalid("files.part", "use qcow2, raw, kernel or initrd"))?;

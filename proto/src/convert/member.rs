@@ -25,10 +25,10 @@ pub fn member(member: &Member) -> v1::Member {
     }
 }
 
-/// Reads who is meant.
+/// Reads the user or group that a request names.
 ///
 /// # Errors
-/// Unless it is either a person or a group.
+/// Unless exactly one of them is given.
 pub fn read_who(user: &str, group: &str) -> Result<Who, Rejected> {
     match (user, group) {
         ("", "") => Err(invalid("user", "name a person here, or a group in `group`")),

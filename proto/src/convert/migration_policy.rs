@@ -32,10 +32,10 @@ pub fn migration_policy(policy: &MigrationPolicy) -> v1::MigrationPolicy {
     }
 }
 
-/// Reads the command that makes a policy be like this. Amounts are checked where it is decided.
+/// Builds the command that sets a policy. Its handler checks the numeric ranges.
 ///
 /// # Errors
-/// The field that is wrong.
+/// If a name, a label or `when_silent` is invalid, or `connections` exceeds 255.
 pub fn read(named: &str, policy: v1::MigrationPolicy) -> Result<MigrationPolicyCommand, Rejected> {
     let project = match policy.project.as_str() {
         "" => None,

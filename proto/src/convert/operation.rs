@@ -74,7 +74,7 @@ fn progress(progress: Progress) -> v1::CopyProgress {
     }
 }
 
-/// The same; one that goes on says what its VM waits for.
+/// Like [`operation`], but an unfinished operation's message says what it is waiting for.
 #[must_use]
 pub fn operation_now(state: &State, row: &Operation) -> v1::Operation {
     let unattended = || {
@@ -84,7 +84,7 @@ pub fn operation_now(state: &State, row: &Operation) -> v1::Operation {
     explained(state, row, || turn(state, row).or_else(|| stayed(state, row)).or_else(unattended))
 }
 
-/// The same for people of its project: how long the queue is, is the cluster's affair.
+/// Like [`operation_now`], for project members, who must not see queue lengths or provider names.
 #[must_use]
 pub fn operation_of_project(state: &State, row: &Operation) -> v1::Operation {
     explained(state, row, || {
@@ -111,10 +111,10 @@ fn explained(
     shown
 }
 
-/// The class that is named.
+/// Parses the name of a class.
 ///
 /// # Errors
-/// A violation of the field, when there is none of that name.
+/// If no class has that name.
 pub fn class(text: &str) -> Result<Class, Rejected> {
     let found = Class::ALL.into_iter().find(|class| class.as_str() == text);
     found.ok_or_else(|| {
@@ -140,14 +140,14 @@ pub fn queue(state: &State, class: Class) -> v1::Queue {
     }
 }
 
-/// The provider of a VM that nothing can be done with now, since no node drives its zone.
+/// The provider of the operation's VM, if the operation is blocked because no node drives the VM's zone.
 fn unattended<'a>(state: &'a State, row: &Operation) -> Option<&'a Name> {
     let host = state.host_of(state.vms.get(&row.vm()?)?)?;
     let zone = host.zone().filter(|_| !host.is_reachable())?;
     state.providers.get(&zone.provider).map(|provider| &provider.name)
 }
 
-/// Why the VM whose migration failed last is still on a host that is drained.
+/// Explains a drain by its most recently failed migration.
 fn stayed(state: &State, row: &Operation) -> Option<String> {
     if row.kind != Kind::Drain {
         return None;
@@ -161,12 +161,12 @@ fn waits_for_worker(row: &Operation) -> bool {
     row.status == Status::Queued && row.ready
 }
 
-/// How many are before it, when it waits for a worker.
+/// Describes the operation's position in the queue, if it is waiting for a worker.
 fn turn(state: &State, row: &Operation) -> Option<String> {
     if !waits_for_worker(row) {
         return None;
     }
-    // Nobody counts a long queue for a sentence.
+    // Bound the cost of counting a long queue for a message.
     const COUNTED_MAX: usize = 1_000;
     let class = row.class;
     let before = state.waiting(class).take(COUNTED_MAX).position(|other| other.id == row.id);

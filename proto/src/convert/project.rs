@@ -55,10 +55,10 @@ pub fn read_quota(quota: v1::Quota) -> Quota {
     Quota { vms, vcpus, memory_mib, disk_mib, operations }
 }
 
-/// Reads what of the hosts a project may use.
+/// Reads a project's offers.
 ///
 /// # Errors
-/// The field with a text that is no name, or no key of a label.
+/// If a name or a label key is invalid.
 pub fn read_offers(offers: &v1::Offers) -> Result<Offers, Rejected> {
     let names = |field: &str, names: &[String]| {
         names.iter().map(|text| name(field, text)).collect::<Result<_, _>>()

@@ -58,7 +58,7 @@ fn prices(provider: &Provider) -> Vec<v1::CorrectedPrice> {
     prices.collect()
 }
 
-/// Its status, and what to do when that is not `ready`.
+/// A provider's status, and the remedy if it is not `ready`.
 #[must_use]
 pub fn condition(state: &State, provider: &Provider) -> (&'static str, String) {
     let name = &provider.name;

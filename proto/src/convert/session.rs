@@ -5,7 +5,7 @@ use domain::{credential::Credential, session::Session};
 use super::time;
 use crate::v1;
 
-/// Who uses a credential, by itself or through a session, as the API shows it.
+/// The caller's credential, and its session if it uses one, as the API shows them.
 #[must_use]
 pub fn session(credential: &Credential, session: Option<&Session>) -> v1::Session {
     let ends = session.map(|session| session.ends_wall_ms).into_iter();

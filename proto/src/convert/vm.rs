@@ -47,7 +47,7 @@ pub fn vm(state: &State, vm: &Vm) -> v1::Vm {
     }
 }
 
-/// Whether a guest has to start again to be as it is wanted. What was changed and changed back needs nothing.
+/// Whether a guest needs a restart to match its spec. A change that was reverted needs none.
 fn takes_a_start(guest: &VmSpec, wanted: &VmSpec) -> bool {
     FIELDS.iter().any(|(_, takes, differs)| *takes == Takes::NextStart && differs(guest, wanted))
 }
@@ -65,13 +65,13 @@ pub fn rental(state: &State, rental: &Rental) -> v1::Rental {
     }
 }
 
-/// Where its guest is reached, while there is one.
+/// The guest's IP addresses, while it executes.
 fn addresses(instance: &Instance) -> Vec<String> {
     let known = instance.addresses.iter().filter(|_| instance.phase.executes());
     known.map(ToString::to_string).collect()
 }
 
-/// What keeps a VM from being as it is wanted, as far as it is known.
+/// Why a VM is not in its desired state, if that is known.
 #[must_use]
 pub fn trouble(state: &State, vm: &Vm) -> Option<String> {
     let instance = state.instance_of(vm.id);
@@ -178,7 +178,7 @@ const DISK_BUSES: &[(&str, DiskBus)] = &[("virtio", DiskBus::Virtio), ("sata", D
 /// Reads a spec.
 ///
 /// # Errors
-/// All fields that cannot be read.
+/// If it is missing or has invalid fields. The error lists all of them.
 pub fn read_spec(spec: Option<v1::VmSpec>) -> Result<VmSpec, Rejected> {
     let mut problems = Problems::default();
     let Some(spec) = spec else {
@@ -292,7 +292,7 @@ fn read_rules(problems: &mut Problems, rules: v1::PlacementRules) -> PlacementRu
     }
 }
 
-/// Problems of a request, gathered so that all are told at once.
+/// Collects a request's problems, so that all are reported at once.
 #[derive(Default)]
 struct Problems(Vec<Violation>);
 
@@ -347,10 +347,10 @@ impl Problems {
     }
 }
 
-/// Reads what is wanted of a migration otherwise than its policy says, and its priority.
+/// Reads a migration's policy overrides and its priority.
 ///
 /// # Errors
-/// The field that is out of bounds.
+/// If the priority or the downtime is out of range.
 pub fn read_migration(message: &v1::MigrateVmRequest) -> Result<(CopyWish, u8), Rejected> {
     let priority = u8::try_from(message.priority).ok().filter(|priority| *priority <= PRIORITY_MAX);
     let Some(priority) = priority else {

@@ -1,4 +1,4 @@
-//! What people are told of a change: the name of the object, what happened to it, and who asked for it.
+//! Describes a change for users: the object's name, what happened to it, and who requested it.
 
 use std::collections::BTreeMap;
 
@@ -15,12 +15,12 @@ use domain::{
     table::Row,
 };
 
-/// The names of deleted objects. A deletion has the id alone: the name is in an older event.
+/// The names of deleted objects. A deletion has only the id, so the name comes from an older event.
 #[derive(Default)]
 pub struct Names(BTreeMap<RowKey, String>);
 
 impl Names {
-    /// The names of what these events delete, as far as the history has them.
+    /// Looks up the names of the objects that these events delete, in the retained history.
     #[must_use]
     pub fn of<'a>(state: &State, events: impl IntoIterator<Item = &'a Event>) -> Names {
         let mut names = BTreeMap::new();
@@ -64,7 +64,7 @@ fn is_nameless(event: &Event, change: &Change) -> bool {
     change.name().is_none() && !is_anonymous
 }
 
-/// Project and name of the VM, as an operation has them that the event changes too.
+/// The VM's project and name, taken from an operation in the same event.
 fn vm_in(event: &Event, vm: VmId) -> Option<(&str, &str)> {
     event.changes.iter().find_map(|change| {
         let Change::Operation(Row::Put(row)) = change else { return None };
@@ -73,7 +73,7 @@ fn vm_in(event: &Event, vm: VmId) -> Option<(&str, &str)> {
     })
 }
 
-/// Project and name of the object that is changed; empty where it has none, or where nobody knows it any more.
+/// The project and name of the changed object. Each is empty if the object has none, or if it is no longer known.
 #[must_use]
 pub fn name_of<'a>(
     state: &'a State,
@@ -101,7 +101,7 @@ pub fn name_of<'a>(
     (event.project_of(change).map_or("", Name::as_str), name)
 }
 
-/// The name of what an alert was of, while that is there.
+/// The name of an alert's subject, if that still exists.
 fn alerted(state: &State, of: AlertSubject) -> &str {
     let name = match of {
         AlertSubject::Node(id) => state.nodes.get(&id).map(|row| &row.name),
@@ -134,7 +134,7 @@ pub(super) fn verb(event: &Event, change: &Change) -> &'static str {
         Change::Token(Row::Put(row)) if row.used_by.is_some() => "used",
         Change::Project(Row::Put(row)) if !is_created(event, row) => "changed",
         Change::Credential(_) | Change::Token(_) | Change::Project(_) => "created",
-        // Later changes are the nodes' own: which of them hold a copy.
+        // Later changes come from nodes, and only update which of them hold a copy.
         Change::Image(_) if matches!(event.principal, Principal::Credential(_)) => "created",
         Change::Region(_) => "priced",
         Change::Provider(Row::Put(row)) if has_zones_of(event, row) => "created",
@@ -158,13 +158,14 @@ fn has_zones_of(event: &Event, row: &Provider) -> bool {
     })
 }
 
-/// Whether the event created the project. Before protocol 5 no row says when that was, and nothing else happened to one.
+/// Whether the event created the project. Before protocol 5 rows did not record their creation, but projects could not
+/// be updated either.
 fn is_created(event: &Event, row: &Project) -> bool {
     let is_bare = row.quota.is_unlimited() && row.offers.is_empty() && !row.isolated;
     row.made == event.revision || is_bare
 }
 
-/// Who asked for a change: what a node does for an operation, whoever asked for that.
+/// The principal that requested a change. A node's work for an operation is attributed to the operation's author.
 #[must_use]
 pub fn author_of<'a>(event: &'a Event, change: &'a Change) -> &'a Principal {
     if let Change::Operation(Row::Put(row)) = change {
@@ -186,7 +187,7 @@ pub fn author_of<'a>(event: &'a Event, change: &'a Change) -> &'a Principal {
     }
 }
 
-/// An author as people know it.
+/// A principal's display name.
 #[must_use]
 pub fn named_author(state: &State, principal: &Principal) -> String {
     match principal {
