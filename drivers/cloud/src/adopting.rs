@@ -1,5 +1,4 @@
-//! Machines that were at a cloud before the cluster knew them, and can be made its own. Nothing of them is changed but the
-//! tags with the key.
+//! Adoption of machines that the cluster did not create. Only the tags that hold the key are changed.
 
 use async_trait::async_trait;
 use domain::id::{Digest, VmId};
@@ -9,31 +8,31 @@ use uuid::{Builder, Uuid};
 
 use crate::Key;
 
-/// How a cloud lets machines be adopted.
+/// A cloud's support for adoption.
 #[async_trait]
 pub trait Adopting: Send + Sync {
-    /// What the cloud knows of a machine that matters to its VM.
+    /// Reads the properties of a machine that its VM needs.
     async fn examine(&self, id: &str) -> Result<Examined, DriverError>;
 
-    /// Gives a machine the tags of a key, and changes nothing else. One that has other tags of ours is refused: see
-    /// [`Key::may_mark`]. Where the cloud can compare before it writes, it is asked to. To repeat it is a success.
+    /// Adds the key's tags to a machine, and changes nothing else. Refuses a machine that has another key: see
+    /// [`Key::may_mark`]. Uses a conditional write where the cloud has one. Idempotent.
     async fn mark(&self, id: &str, key: &Key) -> Result<(), DriverError>;
 }
 
-/// What of a machine matters to its VM.
+/// The properties of a machine that its VM needs.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Examined {
-    /// The size of the disk that it boots from, MiB; 0 when the cloud does not tell.
+    /// Boot disk size, MiB. 0: the cloud does not report it.
     pub disk_mib: u32,
     /// Whether the cloud protects it from deletion.
     pub protected: bool,
-    /// What it has and the VM would not have, for people.
+    /// Descriptions of the machine's features that the VM would lack.
     pub lost: Vec<String>,
-    /// Why it cannot become one as it is, each with the remedy.
+    /// Reasons why it cannot be adopted, each with the remedy.
     pub obstacles: Vec<String>,
 }
 
-/// The bits of a UUID that say which machine it is: those before the variant, without the version.
+/// The UUID bits that identify the machine: those before the variant, without the version.
 const OF_MACHINE: u128 = 0xffff_ffff_ffff_0fff << 64;
 
 fn digest(machine: &str) -> u128 {
@@ -41,29 +40,29 @@ fn digest(machine: &str) -> u128 {
     digest.as_bytes().first_chunk().map_or(0, |half| u128::from_be_bytes(*half)) & OF_MACHINE
 }
 
-/// An id for the VM that a machine becomes, by the cloud's id of the machine. It says which machine that is. So the machine is
-/// found before it has the tags, and one that a person has copied with its tags is not taken for it.
+/// Generates a VM id that contains a hash of the cloud's machine id. This finds the machine before it is tagged, and
+/// tells it from a user's copy with the same tags.
 pub(crate) fn adopt(machine: &str) -> VmId {
     let rest = Uuid::new_v4().as_u128() & !OF_MACHINE;
     let bytes = (digest(machine) | rest).to_be_bytes();
     VmId::from_untyped_uuid(Builder::from_custom_bytes(bytes).into_uuid())
 }
 
-/// Whether a VM's machine was there before it. The cluster gives its own VMs ids of other versions.
+/// Whether the VM was adopted. Other VM ids have another UUID version.
 pub(crate) fn is_adopted(vm: VmId) -> bool {
     vm.into_untyped_uuid().get_version_num() == 8
 }
 
-/// Whether it is this machine.
+/// Whether the VM was adopted from this machine.
 pub(crate) fn is_of(vm: VmId, machine: &str) -> bool {
     is_adopted(vm) && vm.into_untyped_uuid().as_u128() & OF_MACHINE == digest(machine)
 }
 
 impl Key {
-    /// Whether a machine with this key in its tags has still to be marked; not if it is this one.
+    /// Whether a machine whose tags hold `its` still needs to be tagged with this key.
     ///
     /// # Errors
-    /// When it is another VM's.
+    /// If the machine belongs to another VM.
     pub(crate) fn may_mark(&self, machine: &str, its: Option<Key>) -> Result<bool, DriverError> {
         match its {
             None => Ok(true),
@@ -73,7 +72,7 @@ impl Key {
     }
 }
 
-/// That a machine is another VM's, and the remedy.
+/// The message for a machine that belongs to another VM, with the remedy.
 pub(crate) fn taken(machine: &str, key: &Key) -> String {
     let Key { cluster, vm, .. } = key;
     format!(
@@ -89,7 +88,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_id_of_a_vm_says_which_machine_it_was() {
+    fn adopted_vm_id_identifies_its_machine() {
         let vm = adopt("100");
         assert!(is_adopted(vm) && is_of(vm, "100") && !is_of(vm, "101"), "{vm}");
         assert_ne!(adopt("100"), vm, "another provider may have a machine of that id");
@@ -98,7 +97,7 @@ mod tests {
     }
 
     #[test]
-    fn a_machine_of_others_is_refused() {
+    fn machine_with_another_key_is_refused() {
         let key = |cluster, since| Key {
             cluster: ClusterId::from_untyped_uuid(Uuid::from_u128(cluster)),
             vm: VmId::from_untyped_uuid(Uuid::from_u128(3)),

@@ -40,7 +40,7 @@ use crate::{
     price_list::millionths,
 };
 
-/// Pages of one listing. More than that, and the cloud goes round in circles.
+/// Limit on the pages of one listing, against endless pagination.
 const PAGES_MAX: usize = 1_000;
 
 /// The least delay between launches while AWS verifies the account.
@@ -50,7 +50,7 @@ const VERIFICATION_DELAY: Duration = Duration::from_secs(120);
 struct Aws {
     credentials: Credentials,
     region: String,
-    /// Where all services are, when that is not AWS.
+    /// Replaces AWS's own URLs for all services.
     endpoint: Option<Url>,
     http: Http,
     /// While AWS verifies the account: when the next launch may be tried, and the last refusal.
@@ -121,7 +121,7 @@ impl Aws {
         })
     }
 
-    /// Gives each page of a listing to `take`, which returns what names the next one.
+    /// Passes each page of a listing to `take`, which returns the next page's token.
     async fn pages<T: DeserializeOwned>(
         &self,
         query: &Query,
@@ -150,7 +150,7 @@ impl Aws {
         Ok(machines)
     }
 
-    /// What spot machines of these types cost in the dearest zone, so that none costs more.
+    /// Returns each type's highest spot price across the zones.
     async fn spot_prices(&self, names: &[&str]) -> Result<BTreeMap<String, u64>, DriverError> {
         let now = Timestamp::try_from(self.http.now()).map_err(|error| {
             DriverError::new(ErrorKind::Permanent, format!("the clock is off: {error}"))
@@ -192,7 +192,7 @@ impl Cloud for Aws {
         let Some(prices) = prices::of(&self.region) else { return Ok(Vec::new()) };
         let prices = prices.micros_per_hour;
         let names: Vec<&str> = prices.keys().copied().collect();
-        // Ordinary machines can be rented without them.
+        // On-demand machines do not need spot prices.
         let spot = self.spot_prices(&names).await.unwrap_or_else(|error| {
             tracing::warn!(region = self.region, %error, "cannot read spot prices; spot machines cannot be rented");
             BTreeMap::new()

@@ -1,8 +1,8 @@
 //! Microsoft Azure.
 //!
-//! One request makes a machine with its network card, public address and disk, and all of them end with it. If one is left all
-//! the same, it is listed as a broken machine: it has the machine's key in its tags, and whoever ends machines ends it too.
-//! Names follow from the key, and Azure makes nothing of a name that it has: a second request gives the same machine.
+//! One request creates a machine with its NIC, public address and disk, and all are deleted with it. A resource that is
+//! left behind still has the key in its tags, so it is listed as a broken machine and deleted like one. Names derive
+//! from the key and Azure refuses a duplicate name, so creation is idempotent.
 
 mod adopting;
 mod answer;
@@ -56,7 +56,7 @@ use self::{
 };
 use crate::{Account, Adopting, Cloud, Credentials, Images, Key, Machine, State, Wanted};
 
-// The versions of the APIs. `model.txt` has their description.
+// API versions. `model.txt` has their descriptions.
 const COMPUTE: &str = "2025-04-01";
 const DISKS: &str = "2025-01-02";
 const SKUS: &str = "2021-07-01";
@@ -64,11 +64,11 @@ const NETWORK: &str = "2024-07-01";
 const GROUPS: &str = "2025-04-01";
 const SUBSCRIPTIONS: &str = "2022-12-01";
 
-/// A request for a machine that is refused for longer than this, although nothing has the machine's name, is refused for good. Azure
-/// reserves a network card for three minutes.
+/// A conflict on creation becomes permanent if it lasts this long while no machine has the name. Azure reserves a NIC
+/// for three minutes.
 const REFUSED_FOR: Duration = Duration::from_secs(240);
 
-/// The resource group that machines are made in, unless a person has named one.
+/// The default resource group for machines.
 const GROUP: &str = "novacron";
 
 /// One region of a subscription.
@@ -76,12 +76,11 @@ struct Azure {
     session: Session,
     credentials: Credentials,
     region: String,
-    /// The subnet that machines get. It is kept, so that the request for a machine need not wait for it: the lease under which
-    /// the machine was decided on may end.
+    /// The subnet for new machines. Cached so that creation is not delayed until the lease expires.
     subnet: Mutex<Option<String>>,
-    /// The zones, once they were asked for.
+    /// Fetched on first use.
     known_zones: OnceCell<Vec<String>>,
-    /// Since when requests for machines have been refused with a conflict.
+    /// The time of the first conflict on creation, by key.
     refused_since: std::sync::Mutex<BTreeMap<Key, Instant>>,
 }
 
@@ -135,7 +134,7 @@ impl Azure {
         Ok(Belongings { cards, public, disks })
     }
 
-    /// Everything of a kind that the resource group has in the region.
+    /// Lists the resource group's resources of one kind in the region.
     async fn all<P: DeserializeOwned>(
         &self,
         name: &'static str,
@@ -152,7 +151,7 @@ impl Azure {
         }
     }
 
-    /// A machine as the lists have it. Where these leave open whether its guest executes, it is looked at by itself.
+    /// Converts a listed machine. Fetches it individually if the lists do not show whether it runs.
     async fn listed(&self, of: Resource<Vm>, addresses: Vec<IpAddr>) -> Machine {
         let is_unseen = of.is_unseen();
         let listed = of.machine(addresses);
@@ -161,7 +160,7 @@ impl Azure {
         }
         match self.machine(&listed.id).await {
             Ok(seen) => Machine { addresses: listed.addresses, ..seen },
-            // Nobody knows yet.
+            // The state is unknown for now.
             Err(_) => Machine { state: State::Changing, fault: None, ..listed },
         }
     }
@@ -179,8 +178,8 @@ impl Azure {
         Ok(kept.insert(subnet).clone())
     }
 
-    /// The meaning of a conflict although nothing has the machine's name: something else is under way, or Azure refuses the machine
-    /// for good with a code that the driver does not know.
+    /// Classifies a conflict when no machine has the name: either another operation is in progress, or Azure refuses
+    /// permanently with a code that the driver does not know.
     fn conflict(&self, key: Key, error: DriverError) -> DriverError {
         let mut since = self.refused_since.lock().unwrap_or_else(PoisonError::into_inner);
         since.retain(|_, first| first.elapsed() < 2 * REFUSED_FOR);
@@ -189,7 +188,7 @@ impl Azure {
         DriverError::new(kind, error.message)
     }
 
-    /// Has something done with a machine, and waits for its end. Azure says only then whether there is room.
+    /// Runs an action on a machine and waits for the result, since Azure reports lack of capacity only at the end.
     async fn act(&self, name: &'static str, id: &str, action: &str) -> Result<(), DriverError> {
         let path = format!("{id}/{action}?api-version={COMPUTE}");
         let answer = self.session.ask(&Call::change(name, Method::POST, path)).await?;
@@ -211,7 +210,7 @@ impl Cloud for Azure {
         let skus = format!("{}/providers/Microsoft.Compute/skus", self.subscription().await?);
         let path = format!("{skus}?api-version={SKUS}&{filter}");
         let skus: Vec<Sku> = self.session.list("list-skus", path).await?;
-        // Not every node can reach the public list, and ordinary machines do not need it.
+        // Not every node can reach the public price list, and on-demand machines do not need it.
         let spot = spot::prices(&self.session, &self.region).await.unwrap_or_else(|error| {
             tracing::warn!(region = self.region, %error, "spot machines cannot be rented");
             BTreeMap::new()
@@ -229,7 +228,8 @@ impl Cloud for Azure {
         prices::of(&self.region).map(|prices| prices.read_wall_ms)
     }
 
-    /// Machines come last: one that is made meanwhile would not be there, and its card would count as left over.
+    /// Lists machines after their resources. Otherwise the NIC of a machine created in between would count as a
+    /// leftover.
     async fn machines(&self) -> Result<Vec<Machine>, DriverError> {
         let belongings = self.belongings().await?;
         let compute = format!("{}/providers/Microsoft.Compute", self.subscription().await?);
@@ -250,13 +250,13 @@ impl Cloud for Azure {
             let zone = if its.zone == self.region { first.to_owned() } else { its.zone };
             all.push(Machine { zone, ..its });
         }
-        // One of each key: several would look like machines that were rented twice. The others are cleared with it.
+        // One leftover per key, since several would look like duplicate machines. The others are deleted with it.
         let left = belongings.leftovers();
         all.extend(left.filter(|it| it.key.is_some_and(|key| keys.insert(key))));
         Ok(all)
     }
 
-    /// Without its addresses: Azure tells these in other lists.
+    /// Omits the addresses, which need other requests.
     async fn machine(&self, id: &str) -> Result<Machine, DriverError> {
         if is_machine(id) {
             let path = format!("{id}?api-version={COMPUTE}&$expand=instanceView");
@@ -298,7 +298,7 @@ impl Cloud for Azure {
             },
             Err(error) => {
                 if matches!(error.kind, ErrorKind::Permanent | ErrorKind::NotFound) {
-                    // Somebody may have deleted the network, or the group with all that is in it.
+                    // A user may have deleted the network or the whole resource group.
                     *self.subnet.lock().await = None;
                 }
                 Err(error)
@@ -314,7 +314,7 @@ impl Cloud for Azure {
         self.act("start-machine", id, "start").await
     }
 
-    /// A machine that is only powered off costs as much as one that runs. So it gives its place up too.
+    /// Deallocates the machine: one that is only powered off costs as much as a running one.
     async fn stop(&self, id: &str, _force: bool) -> Result<(), DriverError> {
         let path = format!("{id}/deallocate?api-version={COMPUTE}");
         self.session.ask(&Call::change("stop-machine", Method::POST, path)).await.map(drop)
@@ -341,7 +341,7 @@ impl Cloud for Azure {
         self.end_all(key, id).await
     }
 
-    /// Azure keeps the log as a file, and gives a URL with a signature for it.
+    /// Azure stores the log as a blob, and returns a signed URL for it.
     async fn console_log(&self, id: &str) -> Result<Vec<u8>, DriverError> {
         let path = format!("{id}/retrieveBootDiagnosticsData?api-version={COMPUTE}");
         let call = Call { method: Method::POST, ..Call::get("get-console-log", path) };

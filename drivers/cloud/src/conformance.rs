@@ -1,5 +1,5 @@
-//! What every kind of cloud must do: all that a driver must that rents machines. A cloud's own test says in [`Terms`] what
-//! can be rented there, and calls [`run`].
+//! The conformance suite for clouds. Each cloud's test describes its machine types and images in [`Terms`] and calls
+//! [`run`].
 
 mod adopting;
 
@@ -22,22 +22,22 @@ use newtype_uuid::{GenericUuid, TypedUuid, TypedUuidKind};
 
 use crate::{Cloud, RentedRegion, State, ZoneDriver};
 
-/// What can be rented in a zone, as the cloud names it.
+/// The suite's parameters. Names are the cloud's own.
 #[derive(Clone, Copy, Debug)]
 pub struct Terms<'a> {
-    /// The zone.
+    /// The zone in which all cases run.
     pub zone: &'a str,
-    /// A machine type, and an image that it boots from.
+    /// A machine type and an image that boot.
     pub good: (&'a str, &'a str),
-    /// The same for a machine that the cloud refuses, or fails to make.
+    /// A machine type and an image that the cloud refuses or fails to launch.
     pub bad: (&'a str, &'a str),
-    /// The name of a machine that somebody else has there. It is adopted and ended.
+    /// The name of a foreign machine, which the suite adopts and deletes.
     pub legacy: Option<&'a str>,
-    /// Longest time that a machine needs to do what it is asked.
+    /// Timeout for a machine's change of state.
     pub patience: Duration,
 }
 
-/// Runs every case in a zone, one after the other. Nobody else may rent machines in the region meanwhile.
+/// Runs every case in a zone, in sequence. No other client may rent machines in the region meanwhile.
 ///
 /// # Errors
 /// The first case that fails.
@@ -50,7 +50,7 @@ pub async fn run(cloud: Arc<dyn Cloud>, terms: Terms<'_>) -> Result<(), Failure>
     adopting::adopted(&zone).await.map_err(|problem| Failure { case, problem })
 }
 
-/// The same for spot machines, where a cloud has them.
+/// Like [`run`], for spot machines.
 ///
 /// # Errors
 /// The first case that fails.
@@ -73,13 +73,13 @@ fn id<K: TypedUuidKind>() -> TypedUuid<K> {
     TypedUuid::from_untyped_uuid(uuid::Uuid::now_v7())
 }
 
-/// A driver that knows nothing yet, and whose lease lasts.
+/// Creates a driver with an empty cache and a lease that never expires.
 fn drive(cloud: &Arc<dyn Cloud>, zone: &str, cluster: ClusterId) -> ZoneDriver {
     let region = Arc::new(RentedRegion::new(cloud.clone()));
     ZoneDriver::new(region, zone.to_owned(), cluster, Arc::new(|| Duration::MAX))
 }
 
-/// An order for a new VM that was placed by entry `fence`.
+/// Builds an order for a new VM that was placed by log entry `fence`.
 fn order(fence: Fence, (machine, image): (&str, &str), spot: Option<Spot>) -> Order {
     let name = |text: &str| Name::new(text).expect("the literal is a name");
     let rental = Rental {
@@ -133,7 +133,7 @@ impl Fixture for Zone<'_> {
         order(fence, self.terms.good, self.spot)
     }
 
-    /// If the cloud does not do it, the suite sees a guest that goes on.
+    /// Ignores errors: the suite notices if the guest keeps running.
     async fn crash(&self, vm: VmId) {
         let machines = self.cloud.machines().await.unwrap_or_default();
         if let Some(its) = machines.iter().find(|it| it.key.is_some_and(|key| key.vm == vm)) {
@@ -141,7 +141,7 @@ impl Fixture for Zone<'_> {
         }
     }
 
-    /// A machine has its disks with it.
+    /// Does nothing: a machine's disks cannot go missing separately.
     async fn mislay(&self, _: VmId, _: bool) {}
 
     fn patience(&self) -> Duration {

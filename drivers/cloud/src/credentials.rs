@@ -1,21 +1,21 @@
-//! What opens an account, as it is read from the file that a vendor hands out.
+//! Account credentials, read from the vendor's file.
 
 use std::{collections::BTreeMap, fmt};
 
 use serde_json::{Map, Value};
 
-/// A text that nobody may see. It can be shown nowhere, and is used only in what is sent to the cloud.
+/// A string that is never displayed or logged. It is used only in requests to the cloud.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Secret(String);
 
 impl Secret {
-    /// Keeps `text`.
+    /// Wraps `text`.
     #[must_use]
     pub fn new(text: impl Into<String>) -> Secret {
         Secret(text.into())
     }
 
-    /// The text, for a request to the cloud or to seal it.
+    /// Returns the text, for a request to the cloud or for sealing.
     #[must_use]
     pub fn reveal(&self) -> &str {
         &self.0
@@ -28,7 +28,7 @@ impl fmt::Debug for Secret {
     }
 }
 
-/// What opens an account. The fields have the names that the vendor's file has: `aws_secret_access_key`, `auth_url`.
+/// Account credentials. Fields are named as in the vendor's file: `aws_secret_access_key`, `auth_url`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Credentials {
     /// The URL of the cloud's API, if the file names one.
@@ -40,7 +40,7 @@ pub struct Credentials {
 }
 
 impl Credentials {
-    /// What is sealed and kept: the fields. Endpoint and region stand beside them in the state, for all to see.
+    /// Serializes the fields for sealing. Endpoint and region are stored separately, unsealed.
     #[must_use]
     pub fn to_bytes(&self) -> Vec<u8> {
         let fields =
@@ -48,10 +48,10 @@ impl Credentials {
         Value::Object(fields.collect::<Map<String, Value>>()).to_string().into_bytes()
     }
 
-    /// Reads what [`Credentials::to_bytes`] has written.
+    /// Parses the output of [`Credentials::to_bytes`].
     ///
     /// # Errors
-    /// When it was something else.
+    /// If the bytes are not a JSON object of strings.
     pub fn from_bytes(bytes: &[u8]) -> Result<Credentials, Problem> {
         let damaged =
             |_| Problem("the stored credentials are damaged; enter them again".to_owned());
@@ -60,14 +60,14 @@ impl Credentials {
         Ok(Credentials { fields, ..Credentials::default() })
     }
 
-    /// One field; empty if it is not there.
+    /// Returns a field's value; empty if it is missing.
     #[must_use]
     pub fn field(&self, name: &str) -> &str {
         self.fields.get(name).map_or("", Secret::reveal)
     }
 }
 
-/// Why a file with credentials cannot be used: a sentence that names the field and the remedy, and never a value.
+/// An error in a credentials file. The message names the field and the remedy, never a value.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Problem(pub String);
 
@@ -82,7 +82,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_kept_is_read_again_and_never_shown() {
+    fn credentials_round_trip_and_debug_hides_them() {
         let fields = [("token".to_owned(), Secret::new("a \"b\"\n"))].into();
         let credentials = Credentials { fields, ..Credentials::default() };
         assert_eq!(Credentials::from_bytes(&credentials.to_bytes()), Ok(credentials.clone()));

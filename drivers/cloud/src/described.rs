@@ -1,15 +1,16 @@
-//! Requests held to a vendor's own description, of which an extract is in `model.txt`: a call, and a row for each field.
+//! Validates requests against an extract of the vendor's API description, `model.txt`: a line for each call, then a row
+//! for each field.
 
 use serde_json::{Value, json};
 
-/// A call as the description has it: its first line, and a row for each field.
+/// One call of the description: its first line, and a row for each field.
 pub(crate) struct Described {
     pub(crate) call: &'static str,
     rows: Vec<Vec<&'static str>>,
 }
 
 impl Described {
-    /// The description of a request. What is in braces there may be anything.
+    /// Finds the call that matches a request. A path segment in braces matches anything.
     pub(crate) fn of(model: &'static str, method: &str, path: &str) -> Described {
         let asked = format!("{method} {path}");
         let is_same = |call: &str| {
@@ -24,14 +25,14 @@ impl Described {
         Described { call, rows: rows.map(|row| row.split(' ').collect()).collect() }
     }
 
-    /// Holds the parameters of a query to the description.
+    /// Validates the parameters of a query string.
     pub(crate) fn check_query(&self, query: &str) {
         for (name, value) in query.split('&').filter_map(|pair| pair.split_once('=')) {
             self.check("?", &json!({ name: value }));
         }
     }
 
-    /// Holds all that is in `value`, whose fields begin with `prefix`, to the description.
+    /// Validates `value` recursively. The names of its fields' rows begin with `prefix`.
     pub(crate) fn check(&self, prefix: &str, value: &Value) {
         let fields: Vec<(&str, &Value)> = match value {
             Value::Object(fields) => fields.iter().map(|(name, of)| (name.as_str(), of)).collect(),
@@ -55,7 +56,7 @@ impl Described {
     }
 }
 
-/// Whether a value is of a type, or the one that is written there.
+/// Whether a value has the type `kind`, or equals it as a JSON literal.
 fn is_one(value: &Value, kind: &str) -> bool {
     match kind {
         "any" => true,
@@ -69,7 +70,7 @@ fn is_one(value: &Value, kind: &str) -> bool {
     }
 }
 
-/// Whether every call of a description was asked for.
+/// Asserts that every call of the description was made.
 pub(crate) fn check_all(model: &str, called: &[&str]) {
     for call in model.split("\n\n").skip(1).filter_map(|call| call.lines().next()) {
         assert!(called.contains(&call), "nobody asks for {call}");

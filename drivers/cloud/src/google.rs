@@ -1,10 +1,10 @@
 //! Google Compute Engine.
 //!
-//! A name is given once in a zone, so a key has one machine at a time: its name follows from the key. A request that changes
-//! something is answered with an operation, in which it may still fail.
+//! A machine's name derives from its key and is unique in a zone, so a key has one machine at a time. A change returns
+//! an operation, which may still fail.
 //!
-//! Disks of images are not uploaded: Compute Engine makes an image of a file only if that lies in a bucket of Cloud Storage,
-//! which is another service, with rights and costs of its own.
+//! Images are not uploaded: Compute Engine imports them only from Cloud Storage, a separate service with its own
+//! permissions and costs.
 
 mod adopting;
 mod answer;
@@ -40,11 +40,11 @@ use crate::{Account, Adopting, Cloud, Credentials, Key, Machine, Wanted};
 struct Google {
     session: Session,
     region: String,
-    /// The size of each image, GiB. They are kept, so that the request for a machine need not wait for them.
+    /// The size of each image, GiB. Cached so that creation does not wait for it.
     images: Mutex<BTreeMap<String, u32>>,
 }
 
-/// Opens a region of the project that the key is of.
+/// Opens a region of the service account's project.
 pub(crate) fn open(
     credentials: &Credentials,
     endpoint: &str,
@@ -71,7 +71,7 @@ impl Google {
         Ok(zones)
     }
 
-    /// What the region's zones have, all of them.
+    /// Fetches an aggregated list for the region's zones. Fails if one is unreachable.
     async fn everywhere(&self, call: &Call) -> Result<Vec<Scope>, DriverError> {
         let mut scopes = Vec::new();
         let take = |mut page: Everywhere| -> Result<Option<String>, DriverError> {
@@ -98,7 +98,7 @@ impl Google {
         Ok(gib)
     }
 
-    /// Asks for a machine. If Google lacks what it needs, such as a network, a person has to see to that.
+    /// Requests a machine. A missing prerequisite, such as a network, is a permanent error that the user must fix.
     async fn insert(&self, image: &str, call: &Call) -> Result<Operation, DriverError> {
         match self.session.ask(call).await {
             Err(error) if matches!(error.kind, ErrorKind::NotFound | ErrorKind::Permanent) => {
@@ -110,7 +110,7 @@ impl Google {
         }
     }
 
-    /// Deletes something, unless it is gone.
+    /// Deletes a resource. A missing one is no error.
     async fn end(&self, call: &Call) -> Result<(), DriverError> {
         match self.session.ask::<Operation>(call).await {
             Err(error) if error.kind != ErrorKind::NotFound => Err(error),
@@ -175,14 +175,14 @@ impl Cloud for Google {
         let mut call = request::insert(wanted, &image, disk_gib, begun);
         let mut made = self.insert(&wanted.image, &call).await?;
         if made.has_failed() {
-            // An earlier request with this id has, and Google repeats its answer.
+            // Google is replaying the failure of an earlier request with this id, so retry without the id.
             call.query.clear();
             made = self.insert(&wanted.image, &call).await?;
         }
         let is_done = match self.session.finish(made).await {
             Ok(is_done) => is_done,
             Err(refused) => {
-                // Google leaves the disk, and nobody asks for this key again.
+                // Google leaves the disk behind, and this key is not used again.
                 self.delete(&wanted.key, None).await?;
                 return Err(refused);
             }
@@ -190,7 +190,7 @@ impl Cloud for Google {
         let id = answer::instance_path(&wanted.zone, &request::name(wanted));
         self.machine(&id).await.map_err(|error| {
             if is_done && error.kind == ErrorKind::NotFound {
-                // The id had a machine, and gets no second one: the VM needs another key.
+                // The request id's machine was deleted, so the VM needs a new key.
                 let message = format!("machine {id} has ended at the cloud");
                 return DriverError::new(ErrorKind::Capacity, message);
             }
@@ -206,7 +206,7 @@ impl Cloud for Google {
         self.session.change(&request::start(id)).await
     }
 
-    /// The guest may take its time, and is looked at meanwhile.
+    /// Does not wait for the operation: the guest may be slow, and the caller polls it.
     async fn stop(&self, id: &str, force: bool) -> Result<(), DriverError> {
         self.session.ask::<Operation>(&request::stop(id, force)).await.map(drop)
     }
@@ -219,7 +219,7 @@ impl Cloud for Google {
         self.session.change(&request::set_machine_type(id, machine)).await
     }
 
-    /// A machine's disk and address end with it. Where it was not made, its disk may have been.
+    /// A machine's disk and address are deleted with it. A failed creation may have left a disk.
     async fn delete(&self, key: &Key, id: Option<&str>) -> Result<(), DriverError> {
         if let Some(id) = id {
             return self.end(&request::delete(id)).await;

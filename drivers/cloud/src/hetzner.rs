@@ -1,7 +1,7 @@
 //! Hetzner Cloud: its servers as machines, its locations as zones, its network zones as regions.
 //!
-//! A project has one server of each name, and a machine's name has its key in it: so a second request for a machine is
-//! refused, and the first one's server is found by its name.
+//! Server names are unique in a project and derive from the key. So a repeated creation is refused, and the existing
+//! server is found by its name.
 
 mod adopting;
 mod answer;
@@ -34,7 +34,7 @@ use crate::{Account, Adopting, Cloud, Credentials, Key, Machine, Wanted, adoptin
 
 pub(crate) use credentials::read;
 
-/// Where the API is, unless somebody says otherwise.
+/// The default API endpoint.
 const ENDPOINT: &str = "https://api.hetzner.cloud/v1";
 
 /// Opens a region of a project.
@@ -95,7 +95,7 @@ impl Hetzner {
         Ok(one.server)
     }
 
-    /// Refuses a disk that is larger than that of the machine type: there is no other to boot from.
+    /// Refuses a disk larger than the machine type's, which is the only possible boot disk.
     async fn expect_room(&self, wanted: &Wanted) -> Result<(), DriverError> {
         if wanted.disk_mib == 0 {
             return Ok(());
@@ -116,7 +116,7 @@ impl Hetzner {
         }
     }
 
-    /// The server that has the name already. It is the one that was asked for, unless somebody has changed its labels.
+    /// Returns the server that already has the name. Fails if its labels no longer hold the key.
     async fn taken(&self, wanted: &Wanted, refusal: DriverError) -> Result<Machine, DriverError> {
         let name = wanted.machine_name();
         let filter = format!("&name={name}");
@@ -130,15 +130,14 @@ impl Hetzner {
         }
     }
 
-    /// Deletes a server with its addresses. Nothing says whether those that Hetzner has made for it would go by themselves,
-    /// and they cost money. One that a person has protected stays. What becomes of an adopted server's addresses its owner has
-    /// chosen before.
+    /// Deletes a server and its addresses. These cost money, and Hetzner does not document whether they are deleted by
+    /// default. Protected addresses stay, and those of an adopted server keep their owner's setting.
     async fn end(&self, key: &Key, id: &str) -> Result<(), DriverError> {
         let server = match self.server(id).await {
             Err(error) if error.kind == ErrorKind::NotFound => return Ok(()),
             server => server?,
         };
-        // An id that is free may have been given to another machine.
+        // The id may have been reused for another machine.
         let is_other = server.key().is_some_and(|its| its != *key);
         if is_other || server.is_being_deleted() {
             return Ok(());
@@ -197,7 +196,7 @@ impl Cloud for Hetzner {
         Ok(types.iter().filter_map(offer).collect())
     }
 
-    /// The newest come last, so that one that is made meanwhile hides none.
+    /// Sorts by id, so that a server created during pagination does not shift the pages.
     async fn machines(&self) -> Result<Vec<Machine>, DriverError> {
         let all: Vec<Server> = self.api.list("list-servers", "/servers", "&sort=id:asc").await?;
         let here = all.into_iter().filter(|server| server.location.network_zone == self.region);
@@ -214,7 +213,7 @@ impl Cloud for Hetzner {
         match self.api.ask("create-server", Method::POST, "/servers", Some(&body)).await {
             Ok(answer) => Ok(answer::parse::<One>(&answer, true)?.server.machine()),
             Err(error) if error.kind == ErrorKind::Conflict => self.taken(wanted, error).await,
-            // What it is to be made of is not there, such as the image.
+            // Something that the request refers to is missing, such as the image.
             Err(error) if error.kind == ErrorKind::NotFound => Err(permanent(error.message)),
             Err(error) => Err(error),
         }
@@ -238,7 +237,7 @@ impl Cloud for Hetzner {
         self.api.act("reboot-server", id, "reset", None).await
     }
 
-    /// The disk keeps its size: with a larger one there would be no way back to a smaller type.
+    /// The disk keeps its size, since a larger one would prevent resizing back to a smaller type.
     async fn resize(&self, id: &str, machine: &str) -> Result<(), DriverError> {
         let body = json!({ "server_type": machine, "upgrade_disk": false });
         self.api.act("resize-server", id, "change_type", Some(&body)).await
@@ -255,7 +254,7 @@ impl Cloud for Hetzner {
         Ok(())
     }
 
-    /// Hetzner keeps nothing of what guests write.
+    /// Hetzner keeps no console log.
     async fn console_log(&self, _id: &str) -> Result<Vec<u8>, DriverError> {
         Ok(Vec::new())
     }

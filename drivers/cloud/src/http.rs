@@ -1,10 +1,10 @@
-//! The one way to ask a cloud: politely, within a time, and with an answer that has a meaning.
+//! The HTTP client for all clouds: rate limits, timeouts and error classification.
 //!
 //! ```text
-//!  Request ─► limit: its turn ─► breaker: does the cloud answer at all ─► sent once ─► answer: what it means
+//!  Request ─► limit: rate limiter ─► breaker: circuit breaker ─► sent once ─► answer: error classification
 //! ```
 //!
-//! `Http` sends nothing twice: only the caller knows whether that is safe. [`Login`] adds a token to requests.
+//! `Http` never retries: only the caller knows whether that is safe. [`Login`] adds a token to requests.
 
 mod answer;
 mod breaker;
@@ -33,56 +33,54 @@ pub use record::INVENTORY;
 pub use upload::Content;
 pub(crate) use upload::Upload;
 
-/// For name, connection and TLS together. With the wait for its turn, what changes something leaves within the 5 s for
-/// which a zone's lease must still last, or not at all.
+/// Covers DNS, TCP and TLS. With the rate limiter's 2 s, a change is sent within the 5 s that the zone's lease must
+/// still last, or not at all.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(3);
-/// For the whole answer.
+/// Covers the whole response.
 const TIMEOUT: Duration = Duration::from_secs(30);
-/// The longest answer: a page of 1,000 machines has less than 10 MiB.
+/// A page of 1,000 machines has less than 10 MiB.
 const BODY_BYTES_MAX: usize = 32 << 20;
 
-/// A client that asks once, for so long at most, and only where it is told to.
+/// Configures a client with a timeout and without retries, redirects or proxies.
 pub fn client_builder(timeout: Duration) -> reqwest::ClientBuilder {
-    // Another part of the program may have chosen it before; it is the same one.
+    // Fails if the same provider is already installed.
     let _ = rustls::crypto::ring::default_provider().install_default();
     reqwest::Client::builder()
         .connect_timeout(CONNECT_TIMEOUT)
         .timeout(timeout)
-        // A redirect would take the credentials along, and a signature is for one URL only.
+        // A redirect would leak the credentials, and a signature is valid for one URL only.
         .redirect(reqwest::redirect::Policy::none())
         .retry(reqwest::retry::never())
-        // A proxy of the environment would look names up by itself, past the resolver.
+        // A proxy from the environment would resolve names itself and bypass the resolver's checks.
         .no_proxy()
         .dns_resolver(Resolver)
         .user_agent(concat!("novacron/", env!("CARGO_PKG_VERSION")))
 }
 
-/// What is asked of a cloud. It has no `Debug`, for it holds credentials.
+/// A request to a cloud. It has no `Debug` because it holds credentials.
 pub(crate) struct Request {
-    /// What the cloud calls it, in metrics, traces and logs: `RunInstances`. Where it begins with `Delete` or `Terminate`,
-    /// it goes before others, as everything with the method DELETE does.
+    /// The API's name for the call, for metrics, traces and logs: `RunInstances`. Names that begin with `Delete` or
+    /// `Terminate` get priority, as does the method DELETE.
     pub(crate) call: &'static str,
-    /// The method.
     pub(crate) method: Method,
-    /// The whole URL.
+    /// Absolute, with the query.
     pub(crate) url: String,
-    /// The headers, signature and token too.
+    /// Includes the signature or token.
     pub(crate) headers: Vec<(&'static str, String)>,
-    /// The body; may be empty.
+    /// May be empty.
     pub(crate) body: Vec<u8>,
-    /// Whether it changes something at the cloud. If its answer is lost, nobody knows whether it has.
+    /// Whether it changes something at the cloud, so that a lost response leaves the outcome unknown.
     pub(crate) changes: bool,
 }
 
 impl Request {
-    /// Whether it ends something that costs money.
     fn deletes(&self) -> bool {
         let call = self.call.to_ascii_lowercase();
         self.method == Method::DELETE || call.starts_with("delete") || call.starts_with("terminate")
     }
 }
 
-/// The way to one region of a cloud. What one of them suffers, no other notices.
+/// The client for one region of a cloud, with its own rate limiter and circuit breaker.
 pub(crate) struct Http {
     client: reqwest::Client,
     kind: Kind,
@@ -93,12 +91,12 @@ pub(crate) struct Http {
 }
 
 impl Http {
-    /// Connects to nothing yet.
+    /// Creates a client without connecting.
     pub(crate) fn new(kind: Kind, region: &str) -> Result<Http, DriverError> {
         Http::trusting(kind, region, None)
     }
 
-    /// Connects to nothing yet. `tls` says which certificates count, where those are not the ones that this machine trusts.
+    /// Creates a client without connecting. `tls` replaces the system's trusted certificates.
     pub(crate) fn trusting(
         kind: Kind,
         region: &str,
@@ -124,18 +122,18 @@ impl Http {
         })
     }
 
-    /// The cloud's time, for signatures; this machine's until the cloud has answered once.
+    /// Returns the cloud's time, for signatures. Before the first response it is the local time.
     pub(crate) fn now(&self) -> SystemTime {
         self.clock.now()
     }
 
-    /// Sends it once. An answer comes back for every status below 500 but 429, and for the few refusals that have a higher
-    /// one; give it its meaning with [`Answer::refusal`]. Everything else is an error of the right kind.
+    /// Sends a request once. Returns a response for statuses below 500 unless throttled, and for AWS's capacity errors;
+    /// classify it with [`Answer::refusal`]. Everything else becomes an error.
     pub(crate) async fn send(&self, request: Request) -> Result<Answer, DriverError> {
         self.tell(request, None).await
     }
 
-    /// Sends it once, with a file for its body. It may take as long as the file needs.
+    /// Sends a request once, with a file as its body. The timeout grows with the file's size.
     pub(crate) async fn upload(
         &self,
         request: Request,
@@ -196,7 +194,7 @@ impl Http {
         } else if !request.body.is_empty() {
             built = built.body(request.body);
         } else if is_post {
-            // Else none is sent, and Azure and Google refuse a POST without it (411).
+            // Azure and Google refuse a POST without this header (411), and reqwest omits it.
             built = built.header(CONTENT_LENGTH, "0");
         }
         built.build().map_err(|error| {

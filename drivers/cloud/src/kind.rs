@@ -1,4 +1,4 @@
-//! The kinds of clouds that there are drivers for, and the way to each.
+//! The supported kinds of cloud, and dispatch to their drivers.
 
 use std::sync::Arc;
 
@@ -22,11 +22,11 @@ pub enum Kind {
     OpenStack,
     /// Hetzner Cloud.
     Hetzner,
-    /// A cluster of Proxmox VE.
+    /// A Proxmox VE cluster.
     Proxmox,
-    /// Another cluster of NovaCron.
+    /// Another NovaCron cluster.
     NovaCron,
-    /// One that rents nothing, to try things out.
+    /// A simulated cloud, for demos and tests.
     Simulator,
 }
 
@@ -58,18 +58,17 @@ impl Kind {
         }
     }
 
-    /// The kind of that name.
+    /// Parses the result of [`Kind::as_str`].
     #[must_use]
     pub fn named(name: &str) -> Option<Kind> {
         Kind::ALL.into_iter().find(|kind| kind.as_str() == name)
     }
 }
 
-/// Reads the file with credentials that a vendor hands out, whatever editor has saved it. `profile` chooses if it has
-/// several.
+/// Parses a vendor's credentials file, in UTF-8 or UTF-16, with LF or CRLF. `profile` selects one of several entries.
 ///
 /// # Errors
-/// What is wrong with the file, without any of its values.
+/// If the file is invalid. The message contains none of its values.
 pub fn read(kind: Kind, file: &[u8], profile: &str) -> Result<Credentials, Problem> {
     let text =
         decode(file).ok_or_else(|| Problem("the file is not text; save it as UTF-8".into()))?;
@@ -86,10 +85,10 @@ pub fn read(kind: Kind, file: &[u8], profile: &str) -> Result<Credentials, Probl
     }
 }
 
-/// Opens a region of the account that the credentials are for. Nothing is sent yet.
+/// Creates the client for a region of the credentials' account. Sends nothing.
 ///
 /// # Errors
-/// When the endpoint or the credentials cannot be used as they are.
+/// If the endpoint or the credentials are invalid.
 pub fn open(
     kind: Kind,
     credentials: &Credentials,
@@ -108,7 +107,7 @@ pub fn open(
     }
 }
 
-/// The text without its byte-order mark, which tells UTF-16 too.
+/// Decodes UTF-8, or UTF-16 with a byte-order mark, and strips the mark.
 fn decode(file: &[u8]) -> Option<String> {
     let utf16 = |bytes: &[u8], unit: fn([u8; 2]) -> u16| {
         let (pairs, rest) = bytes.as_chunks::<2>();
@@ -128,7 +127,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_file_is_read_as_editors_save_it() {
+    fn utf8_and_utf16_credentials_files_are_read() {
         let utf16 = |unit: fn(u16) -> [u8; 2]| {
             "\u{feff}secret\r\n".encode_utf16().flat_map(unit).collect::<Vec<u8>>()
         };

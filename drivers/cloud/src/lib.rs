@@ -1,12 +1,12 @@
-//! Machines at clouds as instances: one way to rent, whatever the cloud.
+//! Runs instances on machines rented from clouds.
 //!
 //! ```text
 //!  host's actor ─► ZoneDriver ─► Cloud: aws, azure, openstack, novacron, simulated ─► one HTTP layer ─► the provider
 //! ```
 //!
-//! A [`Cloud`] only translates: it asks for one thing, and says what the answer means. What makes renting safe is in the
-//! layer above it, once for all: a machine is looked for by its [`Key`] before it is rented, absence is proven and never
-//! inferred from one listing, and what is not ours is not touched.
+//! A [`Cloud`] only translates calls and classifies responses. The safety logic is in [`ZoneDriver`], shared by all
+//! clouds: it looks a machine up by its [`Key`] before renting it, never infers absence from a single listing, and
+//! never touches foreign machines.
 
 mod adopting;
 mod aws;
@@ -47,27 +47,28 @@ use async_trait::async_trait;
 use domain::{host::Capability, image::File, region::Offer};
 use drivers::DriverError;
 
-/// What credentials open.
+/// The account to which credentials give access.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Account {
-    /// The account, as the cloud names it: the same for all credentials of one account.
+    /// The cloud's account id; the same for all credentials of one account.
     pub id: String,
-    /// The zones of the region in which machines can be rented, as the cloud names them, in their order.
+    /// The cloud's names of the region's usable zones, in order.
     pub zones: Vec<String>,
 }
 
-/// One region of an account. Each call asks the cloud once, or as often as a list has pages, and repeats nothing that
-/// changes something.
+/// One region of an account. Implementations fetch all pages of a list, and never retry a change.
 ///
-/// The kind of an error decides what happens next: `Ambiguous` says that it may have happened, `Capacity` and `Quota` that
-/// the cloud is out of the machine type or the account may have no more, `Auth` that the credentials are refused,
-/// `NotFound` that the machine is certainly gone.
+/// The error kind decides what happens next:
+/// - `Ambiguous`: the change may have happened.
+/// - `Capacity`, `Quota`: the cloud is out of the machine type, or the account has reached a limit.
+/// - `Auth`: the credentials are refused.
+/// - `NotFound`: the machine certainly does not exist.
 #[async_trait]
 pub trait Cloud: Send + Sync + 'static {
-    /// Whose the credentials are, and which zones there are. Names the missing right, or a clock that is off.
+    /// Returns the credentials' account and its zones. Errors name a missing permission or clock skew.
     async fn account(&self) -> Result<Account, DriverError>;
 
-    /// The machine types that can be rented, with their prices where the cloud tells them and 0 where not.
+    /// Lists the machine types that can be rented. Unknown prices are 0.
     async fn offers(&self) -> Result<Vec<Offer>, DriverError>;
 
     /// When the prices were read, Unix milliseconds, if they are from a list that ships with the program.
@@ -75,17 +76,17 @@ pub trait Cloud: Send + Sync + 'static {
         None
     }
 
-    /// All machines of the account in the region, ours or not. A page that fails fails the whole. Where the cloud keeps no keys
-    /// the oldest come first: of two machines with one key that tells which one was used.
+    /// Lists all machines of the account in the region, including foreign ones. Fails if any page fails. Unless
+    /// [`Cloud::keeps_keys`], the oldest come first: of two machines with one key, the older is the one in use.
     async fn machines(&self) -> Result<Vec<Machine>, DriverError>;
 
-    /// One machine by the cloud's id.
+    /// Gets a machine by the cloud's id.
     async fn machine(&self, id: &str) -> Result<Machine, DriverError>;
 
-    /// Rents a machine. The request follows from `wanted` alone, so that a second one is the same.
+    /// Rents a machine. The request depends only on `wanted`, so a retry is identical.
     async fn create(&self, wanted: &Wanted) -> Result<Machine, DriverError>;
 
-    /// Whether a second request with one key is answered with the same machine. Where it is not, it rents a second one.
+    /// Whether `create` is idempotent by key. If not, a retry rents a second machine.
     fn keeps_keys(&self) -> bool;
 
     /// Starts a machine that is stopped.
@@ -112,35 +113,34 @@ pub trait Cloud: Send + Sync + 'static {
         false
     }
 
-    /// Gives a machine that is stopped another type.
+    /// Changes the type of a stopped machine.
     async fn resize(&self, id: &str, machine: &str) -> Result<(), DriverError>;
 
-    /// Ends a machine for good, with all that was rented along with it. Where there is no machine of the key, what may have
-    /// been left of it goes all the same.
+    /// Deletes a machine with its attached resources. If the key has no machine, still deletes any leftover resources.
     async fn delete(&self, key: &Key, id: Option<&str>) -> Result<(), DriverError>;
 
-    /// What the guest wrote to its console, as far as the cloud keeps it.
+    /// Returns as much of the guest's console output as the cloud keeps.
     async fn console_log(&self, id: &str) -> Result<Vec<u8>, DriverError>;
 
-    /// What it cannot do.
+    /// The capabilities that this cloud lacks.
     fn lacks(&self) -> BTreeSet<Capability>;
 
-    /// Makes machines ours that were there before, if that can be done here.
+    /// The adoption interface, if supported.
     fn adopting(&self) -> Option<&dyn Adopting> {
         None
     }
 
-    /// Its images, if it takes them as files. Elsewhere a person says what an image is called there.
+    /// The image upload interface, if supported. Otherwise the user supplies the cloud's name for each image.
     fn images(&self) -> Option<&dyn Images> {
         None
     }
 }
 
-/// The images of a cloud that takes them as files.
+/// Image upload to a cloud.
 #[async_trait]
 pub trait Images: Send + Sync {
-    /// The id of the image that was made of a disk. It is made now if there is none, and called `name`. Whoever asks again,
-    /// after a crash too, goes on with what is there, so that each disk is uploaded once.
+    /// Returns the id of the image made from a disk, and creates it as `name` if it is missing. A retry, even after a
+    /// crash, reuses what exists, so each disk is uploaded once.
     async fn upload(
         &self,
         name: &str,

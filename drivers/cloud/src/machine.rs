@@ -11,15 +11,15 @@ use serde::{Deserialize, Serialize};
 
 use crate::adopting::{is_adopted, is_of};
 
-/// Under one key one machine is rented, whoever asks and however often. It lies in the machine's tags, and where the cloud
-/// takes one in its name and its client token.
+/// The idempotency key of a rental: one machine per key, however often it is requested. It is stored in the machine's
+/// tags and, where the cloud allows, in its name and client token.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Key {
     /// The cluster that rents it.
     pub cluster: ClusterId,
     /// The VM that it is for.
     pub vm: VmId,
-    /// The entry that placed the VM in the zone.
+    /// The log entry that placed the VM in the zone.
     pub since: Fence,
 }
 
@@ -28,7 +28,7 @@ impl Key {
     pub const CLUSTER: &str = "novacron-cluster";
     /// The tag with the VM's id.
     pub const VM: &str = "novacron-vm";
-    /// The tag with the number of the entry.
+    /// The tag with the number of the log entry.
     pub const FENCE: &str = "novacron-fence";
 
     /// The key as tags.
@@ -41,7 +41,7 @@ impl Key {
         ]
     }
 
-    /// Reads the tags of a machine; none when they are not all there, so that it is not ours.
+    /// Parses a machine's tags. None if one is missing or invalid: the machine is then foreign.
     #[must_use]
     pub fn read<'a>(tag: impl Fn(&str) -> Option<&'a str>) -> Option<Key> {
         let since = Revision::from_u64(tag(Key::FENCE)?.parse().ok()?);
@@ -50,8 +50,8 @@ impl Key {
         Some(Key { cluster, vm, since })
     }
 
-    /// The key, unless its machine is a copy that a person made of one of ours. Such a copy has the same tags, and is theirs.
-    /// `is_original` looks at what only the machine has that was rented under the key.
+    /// Returns the key, unless the machine is a user's copy of ours, which has the same tags but is foreign.
+    /// `is_original` checks a property that copies do not inherit.
     pub(crate) fn unless_copied(self, is_original: impl FnOnce(&Key) -> bool) -> Option<Key> {
         (is_adopted(self.vm) || is_original(&self)).then_some(self)
     }
@@ -62,7 +62,7 @@ impl Key {
     }
 }
 
-/// 32 hexadecimal digits: a client token, and with a VM's name before it a machine's name.
+/// 32 hexadecimal digits, used as the client token. The first 16 end the machine's name.
 impl fmt::Display for Key {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (cluster, vm) = (self.cluster.into_untyped_uuid(), self.vm.into_untyped_uuid());
@@ -72,18 +72,18 @@ impl fmt::Display for Key {
     }
 }
 
-/// What a machine does, as far as it matters.
+/// A machine's state, reduced to what the driver needs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum State {
-    /// It is being made, started, stopped or changed: look again.
+    /// It is being created, started, stopped or modified: poll again.
     Changing,
-    /// Its guest executes.
+    /// Its guest is running.
     Running,
-    /// Its guest has ended; its disks are there.
+    /// Its guest is off; its disks exist.
     Stopped,
-    /// The cloud could not make it, or has lost it. It may cost money until it is deleted.
+    /// The cloud could not create it, or has lost it. It may cost money until it is deleted.
     Broken,
-    /// It is gone for good. Clouds list such machines for a while.
+    /// It is deleted. Clouds still list such machines for a while.
     Ended,
 }
 
@@ -92,21 +92,21 @@ pub enum State {
 pub struct Machine {
     /// The cloud's id.
     pub id: String,
-    /// Its name there.
+    /// Its name at the cloud.
     pub name: String,
     /// The key in its tags; none when it is not ours.
     pub key: Option<Key>,
     /// The zone that it is in.
     pub zone: String,
-    /// Its type; none for what is left of a machine, such as a network card.
+    /// Its type. Empty for a leftover resource, such as a NIC.
     pub machine: String,
-    /// What it does.
+    /// Its state when it was read.
     pub state: State,
     /// Why it is broken, has ended or was stopped, if the cloud says so. None if its guest shut it down.
     pub fault: Option<Reason>,
-    /// Where its guest is reached, public addresses first.
+    /// Its guest's IP addresses, public ones first.
     pub addresses: Vec<IpAddr>,
-    /// Whether it was a spot machine, and the cloud has taken it back. What is left of it may cost money until it is deleted.
+    /// Whether it is a preempted spot machine. It may cost money until it is deleted.
     pub taken_back: bool,
     /// The client token of the request that created it, where the cloud keeps one. It outlasts the tags.
     pub token: Option<String>,
@@ -119,7 +119,7 @@ pub struct Machine {
 pub struct Reason {
     /// The kind of reason.
     pub cause: Cause,
-    /// The cloud's own words.
+    /// The cloud's message.
     pub message: String,
 }
 
@@ -162,13 +162,13 @@ impl Machine {
         }
     }
 
-    /// Whether it is only what was left of a machine.
+    /// Whether it is only a leftover resource of a machine, such as a NIC.
     #[must_use]
     pub fn is_leftover(&self) -> bool {
         self.state == State::Broken && self.machine.is_empty()
     }
 
-    /// Whether a person has made it as a copy of an adopted machine, and with it its tags.
+    /// Whether it is a user's copy of an adopted machine, including the tags.
     #[must_use]
     pub fn is_copy(&self) -> bool {
         self.key.is_some_and(|key| is_adopted(key.vm) && !is_of(key.vm, &self.id))
@@ -183,39 +183,38 @@ impl Machine {
         }
     }
 
-    /// Whether no guest will execute in it any more.
+    /// Whether it is deleted or preempted, and so will never run again.
     #[must_use]
     pub fn is_lost(&self) -> bool {
         self.state == State::Ended || self.taken_back
     }
 }
 
-/// A machine that is to be rented. All of it follows from the entry that placed its VM.
+/// A request to rent a machine. All of it derives from the log entry that placed its VM.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Wanted {
-    /// The key.
+    /// Makes the request idempotent.
     pub key: Key,
     /// The VM's name.
     pub name: String,
-    /// The zone.
+    /// The zone, as the cloud names it.
     pub zone: String,
-    /// The machine type.
+    /// The machine type, as the cloud names it.
     pub machine: String,
     /// The image, as the cloud names it.
     pub image: String,
-    /// The size of its disk, MiB; 0 for that of the image.
+    /// Disk size, MiB. 0: the size of the image.
     pub disk_mib: u32,
     /// cloud-init user data; may be empty.
     pub user_data: Vec<u8>,
     /// The VM's labels.
     pub labels: BTreeMap<String, String>,
-    /// For a spot machine, the most that it may cost, millionths of a US dollar an hour; none for one that the cloud must not
-    /// take back.
+    /// Maximum price of a spot machine, millionths of a US dollar an hour. None: on-demand.
     pub spot_max: Option<u64>,
 }
 
 impl Wanted {
-    /// What the machine is called: the VM's name, and enough of the key to tell it from all others.
+    /// Returns the machine's name: the VM's name and a unique suffix from the key, at most 63 characters.
     #[must_use]
     pub fn machine_name(&self) -> String {
         let suffix = self.key.suffix();

@@ -1,7 +1,7 @@
 //! Another NovaCron cluster as a cloud: its VMs are the machines.
 //!
-//! A project there is the region, with one zone of the same name: what a credential of one project sees is all there is.
-//! The other cluster places, migrates and repairs by itself.
+//! A project there is the region and its only zone, since a project's credential sees nothing else. The other cluster
+//! places, migrates and repairs by itself.
 
 mod access;
 mod adopting;
@@ -35,20 +35,20 @@ use crate::{
 use failure::{Call, failure};
 use waiting::Waiting;
 
-/// How long a node of the other cluster is looked for.
+/// Timeout for reaching a node of the other cluster.
 const CONTACT_TIMEOUT: Duration = Duration::from_secs(5);
-/// How long a VM is waited for that is being deleted.
+/// Timeout for the deletion of a VM.
 const DELETE_TIMEOUT: Duration = Duration::from_secs(20);
-/// VMs in one answer. All that they may have fits into [`MESSAGE_BYTES_MAX`].
+/// VMs per response. Even at their largest they fit into [`MESSAGE_BYTES_MAX`].
 const PAGE_SIZE: u32 = 500;
-/// What is read of a console: more than hosts keep.
+/// Limit on the console log that is read; more than hosts keep.
 const CONSOLE_BYTES_MAX: usize = 16 << 20;
 const CONSOLE_PAGE_BYTES: u32 = 1 << 20;
 
-/// Refuses an account that is a project of our own cluster: each machine would be one VM more that wants a machine.
+/// Refuses an account in our own cluster, where each rented machine would be another VM that needs a machine.
 ///
 /// # Errors
-/// With the remedy.
+/// If the account's id is this cluster's.
 pub fn expect_other_cluster(account: &Account, own: ClusterId) -> Result<(), Problem> {
     if account.id != own.to_string() {
         return Ok(());
@@ -82,7 +82,7 @@ struct Peer {
     waiting: Waiting,
 }
 
-/// Calls a method about VMs.
+/// Calls a method of the `Vms` service.
 macro_rules! vms {
     ($self:ident, $method:ident, $request:expr) => {
         $self.client().call($request, async |channel, request| {
@@ -99,18 +99,18 @@ fn read_failure(error: Error) -> DriverError {
 }
 
 impl Peer {
-    /// The way to it. What the other cluster does for a VM of ours is told in the VM's trace.
+    /// Returns a client that propagates the current trace to the other cluster.
     fn client(&self) -> Client {
         let place = trace::current();
         place.map_or_else(|| self.client.clone(), |it| self.client.as_part_of(&it.to_string()))
     }
 
-    /// What a change carries. It asks for the newest revision at times, and changes nothing by that.
+    /// Returns the `Mutation` for a change. It may fetch the latest revision, so its errors count as those of a read.
     async fn mutation(&self) -> Result<Option<v1::Mutation>, DriverError> {
         self.client.mutation().await.map_err(read_failure)
     }
 
-    /// Makes sure that the credential opens the project: without it no VM is found, wherever it is.
+    /// Checks that the credential has access to the project. Without access every VM looks missing.
     async fn expect_project(&self) -> Result<(), DriverError> {
         let page = v1::Page { filter: format!("name={}", self.project), ..Default::default() };
         let request = v1::ListProjectsRequest { page: Some(page), freshness: None };
@@ -128,7 +128,7 @@ impl Peer {
         Err(DriverError::new(ErrorKind::Auth, message))
     }
 
-    /// What a failure means. That there is no VM is certain only while the credential opens its project.
+    /// Classifies a failure. `NOT_FOUND` is trusted only if the credential still has access to the project.
     async fn failed(&self, error: Error, call: Call) -> DriverError {
         if error.reason() == "NOT_FOUND"
             && let Err(closed) = self.expect_project().await
@@ -138,7 +138,7 @@ impl Peer {
         failure(&error, call)
     }
 
-    /// What came of a change.
+    /// Records a change's revision, or classifies its failure.
     async fn changed(
         &self,
         answer: Result<v1::Outcome, Error>,
@@ -185,7 +185,7 @@ impl Peer {
         vm::machine(vm, is_given_up)
     }
 
-    /// The machine that has the name already. It is the one that was asked for, unless somebody has changed its labels.
+    /// Returns the machine that already has the name. Fails if its labels no longer hold the key.
     async fn taken(&self, wanted: &Wanted) -> Result<Machine, DriverError> {
         let name = wanted.machine_name();
         let machine = self.machine_of(self.vm(&name).await?);
@@ -211,7 +211,7 @@ impl Peer {
         self.changed(vms!(self, update_vm, request).await).await.map(drop)
     }
 
-    /// Deletes a VM and waits until it is gone. `NotFound` when it is already.
+    /// Deletes a VM and waits for that. Returns `NotFound` if it is already deleted.
     async fn end(&self, id: &str) -> Result<(), DriverError> {
         let vm = self.vm(id).await?;
         let operation = if vm.phase == "deleting" {
@@ -235,7 +235,7 @@ impl Peer {
 #[async_trait]
 impl Cloud for Peer {
     async fn account(&self) -> Result<Account, DriverError> {
-        // From here on all of its nodes are known, also those that are newer than the access file.
+        // Discovers all of its nodes, including those newer than the access file.
         self.client.find(CONTACT_TIMEOUT).await.map_err(read_failure)?;
         let cluster =
             self.client.call(v1::GetClusterRequest::default(), async |channel, request| {
@@ -243,7 +243,7 @@ impl Cloud for Peer {
             });
         let cluster = cluster.await.map_err(read_failure)?;
         self.expect_project().await?;
-        // A plan of nothing does nothing, and needs the role that creating VMs needs.
+        // An empty plan changes nothing, but needs the same role as creating VMs.
         vms!(self, plan_vms, v1::PlanVmsRequest::default()).await.map_err(read_failure)?;
         Ok(Account { id: cluster.id, zones: vec![self.project.clone()] })
     }
@@ -264,7 +264,8 @@ impl Cloud for Peer {
 
     async fn create(&self, wanted: &Wanted) -> Result<Machine, DriverError> {
         let mut mutation = self.mutation().await?;
-        // While the other cluster remembers the request, a repeat has its answer; later the name is taken.
+        // A retry gets the first response while the other cluster remembers the request id. Later it finds the name
+        // taken.
         mutation.get_or_insert_default().request_id = wanted.key.to_string();
         let request = v1::CreateVmRequest {
             mutation,

@@ -1,7 +1,7 @@
 //! OpenStack: nova's servers as machines, its flavors as machine types, its availability zones as zones.
 //!
-//! nova keeps no keys: a second request makes a second server. So a server has its key in its metadata. nova writes that
-//! together with the server, and whoever lists servers sees at once whose it is. Tags it writes a moment later.
+//! Creation is not idempotent: a retry creates a second server. The key is in the metadata, which nova writes
+//! atomically with the server, so every listing shows the owner. Tags would be written a moment later.
 
 mod adopting;
 mod answer;
@@ -55,16 +55,15 @@ pub(crate) fn open(
 
 struct OpenStack {
     session: Session,
-    /// The network that machines get, its name or id; empty for the project's only one.
+    /// Name or id of the network for new machines; empty for the project's only one.
     network: String,
-    /// By machine type. They are kept, so that the request for a server need not wait for them: the lease under which the
-    /// server was decided on may end.
+    /// By machine type. Cached so that creation is not delayed until the lease expires.
     terms: Mutex<BTreeMap<String, Terms>>,
-    /// How large a volume each image needs, GiB. They are kept for the same reason.
+    /// The volume size that each image needs, GiB. Cached for the same reason.
     volumes: Mutex<BTreeMap<String, u32>>,
 }
 
-/// What OpenStack has to say before a server is asked for.
+/// The lookups needed before creating a server.
 #[derive(Clone)]
 struct Terms {
     flavor: Flavor,
@@ -156,7 +155,7 @@ impl OpenStack {
     }
 }
 
-/// The request for a server. It boots from a volume of so many GiB, or else from the flavor's own disk.
+/// Builds the request for a server. It boots from a volume of `volume_gib`, or else from the flavor's disk.
 fn request(wanted: &Wanted, Terms { flavor, networks }: Terms, volume_gib: Option<u32>) -> Value {
     // Keys in nova's metadata have no slash, and at most 255 characters.
     let labels = wanted.labels.iter().filter(|(key, _)| key.len() <= 255);
@@ -203,8 +202,8 @@ impl Cloud for OpenStack {
         Ok(self.flavors().await?.iter().filter_map(Flavor::offer).collect())
     }
 
-    /// nova begins with the newest, so that a server which is made meanwhile is in no later page. While it builds one it may
-    /// list it twice.
+    /// nova lists the newest first, so a server created during pagination is on no later page. A server that is being
+    /// built may be listed twice.
     async fn machines(&self) -> Result<Vec<Machine>, DriverError> {
         let path = "/servers/detail";
         let servers = self.session.list("list-servers", path, |server: &Server| &server.id).await?;
@@ -223,7 +222,7 @@ impl Cloud for OpenStack {
         let begun = Instant::now();
         let terms = self.terms(&wanted.machine).await?;
         let volume_gib = match wanted.disk_mib.div_ceil(1024) {
-            // Only the cloud's operators may have a machine without a disk of its own boot from the image.
+            // Only the cloud's operators may boot a diskless flavor directly from an image.
             0 if terms.flavor.disk == 0 => Some(self.volume_gib(&wanted.image).await?),
             disk => (disk > terms.flavor.disk).then_some(disk),
         };
@@ -237,7 +236,7 @@ impl Cloud for OpenStack {
         };
         let answer = self.session.ask(&call).await;
         if answer.as_ref().is_err_and(|error| error.kind == ErrorKind::Permanent) {
-            // An operator may have made the flavor or the network anew.
+            // An operator may have recreated the flavor or the network.
             self.terms.lock().await.remove(&wanted.machine);
         }
         let answer = answer.map_err(network::explain)?;
@@ -253,7 +252,7 @@ impl Cloud for OpenStack {
         self.change("start-server", id, json!({ "os-start": null })).await
     }
 
-    /// nova asks the guest first, and cuts its power after a time that the operator sets. There is no other way.
+    /// nova signals the guest first, and cuts its power after a timeout that the operator sets. It has no forced stop.
     async fn stop(&self, id: &str, _force: bool) -> Result<(), DriverError> {
         self.change("stop-server", id, json!({ "os-stop": null })).await
     }
@@ -271,8 +270,8 @@ impl Cloud for OpenStack {
         self.change("reboot-server", id, json!({ "reboot": { "type": "SOFT" } })).await
     }
 
-    /// nova keeps room for the old type until the new one is confirmed. A server has none until then, so that whoever wants
-    /// this one asks again; and that confirms it.
+    /// A resize must be confirmed, and nova reserves the old type's capacity until then. Meanwhile the machine shows no
+    /// type, so the caller repeats this call, which confirms it.
     async fn resize(&self, id: &str, machine: &str) -> Result<(), DriverError> {
         let begun = Instant::now();
         let action = json!({ "resize": { "flavorRef": self.terms(machine).await?.flavor.id } });
@@ -280,13 +279,13 @@ impl Cloud for OpenStack {
             Err(error) if error.kind == ErrorKind::Conflict => {
                 self.change("confirm-resize", id, json!({ "confirmResize": null })).await
             }
-            // The server has this flavor since an earlier request was confirmed.
+            // An earlier resize to this flavor was already confirmed.
             Err(error) if error.message.contains("must change flavor") => Ok(()),
             answer => answer.map(drop),
         }
     }
 
-    /// nova ends the ports and volumes that it made for a server along with it, and leaves those that others attached.
+    /// nova deletes the ports and volumes that it created for a server, and keeps those that were attached later.
     async fn delete(&self, key: &Key, id: Option<&str>) -> Result<(), DriverError> {
         if let Some(id) = id {
             return self.end(id).await;

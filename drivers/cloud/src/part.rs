@@ -1,11 +1,11 @@
-//! The parts of a disk that is uploaded in several requests.
+//! Splits a disk for a multipart upload.
 
 use std::fmt::Display;
 
 use drivers::{DriverError, ErrorKind};
 use tokio::io::{AsyncRead, AsyncReadExt};
 
-/// The next part of a disk, which has so many bytes at least.
+/// Reads the next `bytes` bytes of a disk. Fails if it ends earlier.
 pub(crate) async fn next(
     disk: &mut (impl AsyncRead + Unpin),
     bytes: u64,

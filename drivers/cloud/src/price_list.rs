@@ -1,5 +1,5 @@
-//! Lists of prices that ship with the program, for clouds that have no call for them: the region and the day of its prices,
-//! then a machine type and its price on each line, up to an empty one.
+//! Built-in price lists, for clouds without a pricing call. Each section has a line with region and date, then a line
+//! for each machine type with its price. An empty line ends it.
 
 use std::collections::BTreeMap;
 
@@ -15,7 +15,7 @@ pub(crate) struct Prices {
 }
 
 impl Prices {
-    /// The prices of a region; none when the list does not have it.
+    /// Returns a region's prices; none if the list lacks the region.
     pub(crate) fn find(list: &'static str, region: &str) -> Option<Prices> {
         let lines = list.lines().map(|line| line.split_once(' '));
         let mut lines = lines.skip_while(|words| words.is_none_or(|(name, _)| name != region));
@@ -37,7 +37,7 @@ impl Prices {
     }
 }
 
-/// A decimal number in millionths, rounded down.
+/// Parses a decimal number into millionths, rounded down.
 pub(crate) fn millionths(text: &str) -> Option<u64> {
     let (whole, part) = text.split_once('.').unwrap_or((text, ""));
     let part: String = part.chars().chain("000000".chars()).take(6).collect();

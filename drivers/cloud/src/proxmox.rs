@@ -1,6 +1,6 @@
-//! Proxmox VE: a cluster is a region, its nodes are the zones, and VMs that are copied from templates the machines.
+//! Proxmox VE: a cluster is a region, its nodes are the zones, and VMs cloned from templates are the machines.
 //!
-//! The number of a VM follows from its key, and there is only one VM of a number. So whoever asks again gets the same one.
+//! A VM's number derives from its key and is unique in the cluster, so creation is idempotent.
 
 mod access;
 mod adopting;
@@ -48,12 +48,12 @@ pub(crate) use access::read;
 
 /// How long one step may take.
 const STEP: Duration = Duration::from_secs(40);
-/// How long Proxmox VE waits for a guest that it has asked to shut down. Nothing else can be done with the VM meanwhile, and
-/// the guest goes on shutting down after that.
+/// How long Proxmox VE waits for a guest to shut down. The VM is locked meanwhile, and the guest continues shutting
+/// down afterwards.
 const SHUTDOWN_SECONDS: u64 = 5;
 /// How long a node may take to list its VMs.
 const LIST_TIMEOUT: Duration = Duration::from_secs(10);
-/// What an API token must be permitted for all VMs.
+/// The privileges that the API token needs on all VMs.
 const RIGHTS: [&str; 9] = [
     "VM.Allocate",
     "VM.Audit",
@@ -102,11 +102,11 @@ struct Certificate {
 }
 
 impl Proxmox {
-    /// Refuses a token that lacks rights. A list would silently have fewer VMs then, and they would be taken for gone.
+    /// Refuses a token that lacks privileges. Lists would silently omit VMs, which would then count as deleted.
     async fn expect_rights(&self, on: &str, rights: &[&str]) -> Result<(), DriverError> {
         let path = format!("/access/permissions?path={}", encode(on));
         let all: BTreeMap<String, Config> = self.session.get("get-permissions", &path).await?;
-        // The number says whether a right holds below the path too.
+        // 1 means that the privilege propagates below the path.
         let holds = |right: &str, of: &Config| of.get(right).and_then(answer::whole) == Some(1);
         let has = |right: &&str| all.values().any(|of| holds(right, of));
         let missing: Vec<&str> = rights.iter().copied().filter(|right| !has(right)).collect();
@@ -121,7 +121,7 @@ impl Proxmox {
         self.session.get("list-resources", "/cluster/resources").await.map(Index)
     }
 
-    /// The VM of an id, and where it is.
+    /// Finds a VM and its node by id.
     async fn find(&self, id: &str) -> Result<Guest, DriverError> {
         let index = self.index().await?;
         if let Some(found) = id.parse().ok().and_then(|vmid| index.find(vmid)) {
@@ -149,13 +149,14 @@ impl Proxmox {
         }
     }
 
-    /// VMs without tags that nobody goes on with, so that they are found and deleted: the keys in their notes, and these.
+    /// Finds untagged VMs whose creation was abandoned, so that they can be listed and deleted. Returns the key and the
+    /// notes of each.
     async fn left_behind(&self, index: &Index) -> BTreeMap<u64, (Key, String)> {
         let untagged = index.guests().filter(|it| is_ours(it.vmid) && it.key().is_none());
         let mut found = BTreeMap::new();
         for vmid in self.untagged.given_up(&untagged.map(|guest| guest.vmid).collect()) {
             let Some(guest) = index.find(vmid) else { continue };
-            // While its node is off nothing can be done about it either.
+            // While its node is off, it cannot be deleted either.
             let Ok(config) = self.config(&guest.node, vmid).await else { continue };
             let notes = option(&config, "description");
             let key = read_key(notes).filter(|key| number_of(key) == vmid);
@@ -164,7 +165,7 @@ impl Proxmox {
         found
     }
 
-    /// Has a VM's power or guest changed.
+    /// Sends a power action to a VM.
     async fn switch(
         &self,
         name: &'static str,
@@ -176,7 +177,7 @@ impl Proxmox {
         let path = format!("{}/status/{to}", path(&guest.node, guest.vmid));
         let change = Change { name, method: Method::POST, path, fields };
         match to {
-            // Its task waits for the guest.
+            // Do not wait for the task, which waits for the guest.
             "shutdown" => self.session.change(change).await.map(drop),
             _ => self.session.finish(change, Instant::now() + STEP).await,
         }
@@ -185,13 +186,13 @@ impl Proxmox {
 
 #[async_trait]
 impl Cloud for Proxmox {
-    /// Clusters may have the same name, but each has an authority of its own.
+    /// The id includes the fingerprint of the cluster's CA, since clusters may share a name.
     async fn account(&self) -> Result<Account, DriverError> {
         self.expect_rights("/vms", &RIGHTS).await?;
         let members: Vec<Member> = self.session.get("get-cluster", "/cluster/status").await?;
         let nodes = || members.iter().filter(|member| member.kind == "node");
         let here = nodes().max_by_key(|node| node.local).map_or("", |node| node.name.as_str());
-        // A node that is in no cluster is one by itself.
+        // A standalone node counts as a cluster.
         let cluster = members.iter().find(|member| member.kind == "cluster");
         let name = cluster.map_or(here, |cluster| cluster.name.as_str());
         if name != self.region {
@@ -208,7 +209,7 @@ impl Cloud for Proxmox {
         Ok(Account { id, zones })
     }
 
-    /// Sizes that the largest node has room for.
+    /// Offers the sizes that fit on some node.
     async fn offers(&self) -> Result<Vec<Offer>, DriverError> {
         let index = self.index().await?;
         let fits = |offer: &Offer| {
@@ -220,7 +221,7 @@ impl Cloud for Proxmox {
         Ok(offers().into_iter().filter(fits).collect())
     }
 
-    /// What ours do is asked of their nodes: the list of the whole cluster is late with that.
+    /// Reads the state of our VMs from their nodes, since the cluster-wide list lags.
     async fn machines(&self) -> Result<Vec<Machine>, DriverError> {
         let index = self.index().await?;
         self.expect_rights("/vms", &["VM.Audit"]).await?;
@@ -235,7 +236,7 @@ impl Cloud for Proxmox {
             let known =
                 newest.remove(&guest.vmid).map(|it| Guest { node: guest.node.clone(), ..it });
             let machine = known.as_ref().unwrap_or(guest).machine();
-            // It is moving, or its node is off or does not respond.
+            // If its node did not list it, it is migrating, or the node is off or unreachable.
             let is_seen = known.is_some() || machine.key.is_none();
             let state = if is_seen { machine.state } else { State::Changing };
             let machine = Machine { state, ..machine };
@@ -259,7 +260,7 @@ impl Cloud for Proxmox {
         if let Err(error) = &made
             && matches!(error.kind, ErrorKind::Capacity | ErrorKind::Quota)
         {
-            // Nobody asks for it again.
+            // This key is not used again, so delete the partial VM.
             self.delete(&wanted.key, None).await?;
         }
         made?;

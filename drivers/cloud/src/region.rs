@@ -1,4 +1,4 @@
-//! A region of an account, with one listing of its machines for all zones that are driven from here.
+//! A region of an account. Its zone drivers on this node share one cached listing of machines.
 
 use std::{
     sync::{
@@ -14,21 +14,21 @@ use tokio::time::Instant;
 
 use crate::{Cloud, Machine, State};
 
-/// How long a listing serves while something is under way in the region.
+/// Lifetime of a cached listing while machines in the region are changing.
 const BUSY: Duration = Duration::from_secs(10);
-/// How long it serves otherwise, and how long after a change of ours something may be under way.
+/// Lifetime of a cached listing otherwise. Also how long the region counts as busy after a change by this node.
 const CALM: Duration = Duration::from_secs(60);
 
 /// A region in which machines are rented.
 pub struct RentedRegion {
     cloud: Arc<dyn Cloud>,
     changes: Mutex<Changes>,
-    /// What the cloud has answered last. Who asks holds it, and the others wait.
+    /// The last result. Locked during a request, so concurrent callers share one.
     last: tokio::sync::Mutex<Option<Result<Arc<Listing>, DriverError>>>,
     answers: AtomicU64,
 }
 
-/// The changes that were made from here.
+/// The changes made by this node.
 #[derive(Clone, Copy, Default)]
 struct Changes {
     count: u64,
@@ -37,18 +37,18 @@ struct Changes {
 
 /// All machines of a region, ours or not.
 pub(crate) struct Listing {
-    /// When the cloud was asked: it may lack what is newer.
+    /// When the request began. Newer machines may be missing.
     pub(crate) asked: Instant,
-    /// By key, and those of one key the oldest first.
+    /// Sorted by key, then oldest first.
     pub(crate) machines: Vec<Machine>,
-    /// How many changes had been made from here.
+    /// `Changes::count` when the request began.
     changes: u64,
     /// Whether a machine of ours is changing.
     busy: bool,
 }
 
 impl Listing {
-    /// The machines that a cluster has rented for a VM, wherever in the region they are now.
+    /// Returns the machines that a cluster has rented for a VM, in any zone of the region.
     pub(crate) fn of(&self, cluster: ClusterId, vm: VmId) -> &[Machine] {
         let whose = |machine: &Machine| machine.key.map(|key| (key.cluster, key.vm));
         let from = self.machines.partition_point(|it| whose(it) < Some((cluster, vm)));
@@ -57,7 +57,7 @@ impl Listing {
     }
 }
 
-/// A change that is being made in a region. When it is over, or given up, what was listed before is old.
+/// Guard for a change in progress. Dropping it invalidates the cached listing.
 pub(crate) struct Change<'a>(&'a RentedRegion);
 
 impl Drop for Change<'_> {
@@ -69,26 +69,26 @@ impl Drop for Change<'_> {
 }
 
 impl RentedRegion {
-    /// The region that `cloud` speaks to.
+    /// Wraps `cloud`, with an empty cache.
     #[must_use]
     pub fn new(cloud: Arc<dyn Cloud>) -> RentedRegion {
         let (changes, last) = (Mutex::default(), tokio::sync::Mutex::default());
         RentedRegion { cloud, changes, last, answers: AtomicU64::new(0) }
     }
 
-    /// What speaks to it.
+    /// The client for the region's API.
     #[must_use]
     pub fn cloud(&self) -> &dyn Cloud {
         &*self.cloud
     }
 
-    /// To be held while something is changed.
+    /// Returns a guard to hold during a change.
     pub(crate) fn change(&self) -> Change<'_> {
         Change(self)
     }
 
-    /// A whole listing, begun after the last change that was made from here. One that failed says nothing: it is an error
-    /// for all who waited for it, and the next who asks has the cloud asked again.
+    /// Returns a complete listing that began after this node's last change. An error goes to all callers that waited
+    /// for the request, and is not cached.
     pub(crate) async fn machines(&self) -> Result<Arc<Listing>, DriverError> {
         let answers = self.answers.load(Ordering::Relaxed);
         let mut last = self.last.lock().await;
@@ -100,7 +100,7 @@ impl RentedRegion {
         }
         let (asked, changes) = (Instant::now(), self.changes().count);
         let answer = self.cloud.machines().await.map(|mut machines| {
-            // Who has copied an adopted machine has copied its tags.
+            // A user's copy of an adopted machine has its tags, but is foreign.
             machines.iter_mut().filter(|it| it.is_copy()).for_each(|it| it.key = None);
             machines.sort_by_key(|machine| machine.key);
             let changing = |it: &Machine| it.key.is_some() && it.state == State::Changing;
@@ -112,7 +112,7 @@ impl RentedRegion {
         answer
     }
 
-    /// A machine may turn up that no listing has: something is under way.
+    /// Marks the region as busy, because an unlisted machine may appear.
     pub(crate) fn expect(&self) {
         self.changes().last = Some(Instant::now());
     }

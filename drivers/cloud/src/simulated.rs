@@ -1,6 +1,7 @@
-//! A cloud that rents nothing: machines in the memory of this process, for `novacron dev` and for tests, which plant faults.
-//! If its endpoint is a URL, another process has it. One that ends with `/keeps-keys` is of a cloud that answers a second
-//! request with one key with the same machine.
+//! A simulated cloud, in memory, for `novacron dev` and for tests with injected faults.
+//!
+//! If the endpoint is a URL, the cloud runs in another process. If that URL ends with `/keeps-keys`, the driver relies
+//! on creation being idempotent by key.
 
 mod adopting;
 mod cloud;
@@ -41,14 +42,14 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 }
 
 impl Simulated {
-    /// A region with three zones that nobody else in this process knows.
+    /// Creates a region with three zones, not shared with the rest of the process.
     #[must_use]
     pub fn new(account: &str, region: &str) -> Simulated {
         let zones = ["a", "b", "c"].map(|zone| format!("{region}{zone}")).into();
         Simulated { account: account.to_owned(), zones, world: Mutex::default() }
     }
 
-    /// The region of that name at the cloud with that endpoint: the same for everybody in this process.
+    /// Returns the process-wide region for this endpoint and name, creating it if needed.
     #[must_use]
     pub fn at(endpoint: &str, region: &str) -> Arc<Simulated> {
         let account = if endpoint.is_empty() { "simulated" } else { endpoint };
@@ -57,30 +58,30 @@ impl Simulated {
         lock(&OPENED).entry(key).or_insert_with(new).clone()
     }
 
-    /// Has a fault occur, after those that were planted before.
+    /// Queues a fault, to be injected after those queued earlier.
     pub fn plant(&self, fault: Fault) {
         lock(&self.world).faults.push_back(fault);
     }
 
-    /// Has faults occur by chance, besides those that are planted: one is drawn for so many of a hundred requests, and occurs
-    /// if it can.
+    /// Injects random faults, in addition to queued ones. A fault is drawn for `percent` of the requests, and occurs if
+    /// it applies to the request.
     pub fn misbehave(&self, percent: u8, seed: u64) {
         lock(&self.world).chance = Some(Chance::new(percent, seed));
     }
 
-    /// Forgets the faults that have not occurred, and has no more occur by chance.
+    /// Clears queued faults and stops random ones.
     pub fn calm(&self) {
         let mut world = lock(&self.world);
         world.faults.clear();
         world.chance = None;
     }
 
-    /// Whether a second request with one key is answered with the same machine; so it is unless somebody says otherwise.
+    /// Sets whether creation is idempotent by key. The default is true.
     pub fn keep_keys(&self, keeps: bool) {
         lock(&self.world).forgets_keys = !keeps;
     }
 
-    /// Has listings lack each new machine for so long.
+    /// Delays the appearance of new machines in listings.
     pub fn list_late(&self, by: Duration) {
         lock(&self.world).late = by;
     }
@@ -95,28 +96,28 @@ impl Simulated {
         lock(&self.world).refused_types.insert(machine.to_owned(), kind);
     }
 
-    /// Has something left of each machine that is deleted, which costs money until it is deleted too.
+    /// Sets whether deleting a machine leaves a resource behind that is billed until it is deleted too.
     pub fn leave_parts(&self, leaves: bool) {
         lock(&self.world).leaves_parts = leaves;
     }
 
-    /// The faults that were planted and have not occurred.
+    /// The queued faults that have not occurred yet.
     #[must_use]
     pub fn planted(&self) -> Vec<Fault> {
         lock(&self.world).faults.iter().copied().collect()
     }
 
-    /// Has the credentials refused, or accepted again.
+    /// Sets whether the credentials are refused as expired.
     pub fn expire(&self, expired: bool) {
         lock(&self.world).expired = expired;
     }
 
-    /// Something happens to a machine without anybody asking: its guest ends, or somebody deletes it.
+    /// Sets a machine's state directly, as if its guest shut down or a user deleted it.
     pub fn befall(&self, id: &str, state: State) {
         lock(&self.world).befall(id, state);
     }
 
-    /// The cloud takes a machine back, as it may do with spot machines.
+    /// Preempts a machine.
     pub fn take_back(&self, id: &str) {
         let mut world = lock(&self.world);
         world.befall(id, State::Ended);
@@ -125,7 +126,7 @@ impl Simulated {
         }
     }
 
-    /// The spot machines in which guests execute.
+    /// The ids of the running spot machines.
     #[must_use]
     pub fn spot(&self) -> Vec<String> {
         let mut world = lock(&self.world);
@@ -133,14 +134,14 @@ impl Simulated {
         world.entries().filter(running).map(|entry| entry.machine.id.clone()).collect()
     }
 
-    /// The cloud's operator moves a machine to another zone.
+    /// Moves a machine to another zone, as a cloud's operator might.
     pub fn relocate(&self, id: &str, zone: &str) {
         if let Ok(entry) = lock(&self.world).entry(id) {
             zone.clone_into(&mut entry.machine.zone);
         }
     }
 
-    /// Somebody else rents a machine.
+    /// Adds a machine, as if another client had rented it.
     pub fn rent_elsewhere(&self, machine: Machine) {
         lock(&self.world).add(machine);
     }
@@ -152,7 +153,7 @@ impl Simulated {
         world.machines().filter(|machine| machine.state != State::Ended).cloned().collect()
     }
 
-    /// How many machines were rented under the key of one that had not ended.
+    /// How many machines were rented while a live machine had the same key.
     #[must_use]
     pub fn doubled(&self) -> u64 {
         lock(&self.world).doubled
@@ -165,13 +166,12 @@ impl Simulated {
     }
 }
 
-/// The address of the machine with that number.
 fn address(number: u64) -> IpAddr {
     let [.., a, b, c] = number.to_be_bytes();
     IpAddr::from([10, a, b, c])
 }
 
-/// Any text is a credential.
+/// Accepts any non-empty text as credentials.
 pub(crate) fn read(text: &str, _profile: &str) -> Result<Credentials, Problem> {
     let token = text.trim();
     if token.is_empty() {

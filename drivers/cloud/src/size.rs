@@ -1,4 +1,4 @@
-//! Where a cloud has no machine types, these are the sizes that a machine there can have, named like `2x4096`.
+//! Synthetic machine types for clouds that have none, named `VCPUSxMIB`, such as `2x4096`.
 
 use std::fmt;
 
@@ -7,7 +7,6 @@ use domain::region::Offer;
 const VCPUS: [u32; 6] = [1, 2, 4, 8, 16, 32];
 const GIB_PER_VCPU: [u32; 4] = [1, 2, 4, 8];
 
-/// A size.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Size {
     pub(crate) vcpus: u32,
@@ -21,7 +20,7 @@ impl fmt::Display for Size {
 }
 
 impl Size {
-    /// The size of that name, whether it is offered or not.
+    /// Parses a size, whether it is offered or not.
     pub(crate) fn named(name: &str) -> Option<Size> {
         let (vcpus, memory_mib) = name.split_once('x')?;
         Some(Size { vcpus: vcpus.parse().ok()?, memory_mib: memory_mib.parse().ok()? })
@@ -29,7 +28,8 @@ impl Size {
 
     fn offer(self) -> Offer {
         Offer {
-            // As own hosts cost: next to nothing, and the less the smaller, so that the smallest that fits is chosen.
+            // A nominal price, as for the cluster's own hosts. It grows with the size, so the smallest that fits is
+            // chosen.
             price_micros_per_hour: u64::from(self.vcpus) + u64::from(self.memory_mib / 1024),
             machine: self.to_string(),
             vcpus: self.vcpus,
@@ -42,7 +42,7 @@ impl Size {
     }
 }
 
-/// What is offered, the cheapest first.
+/// Lists the offered sizes, cheapest first.
 pub(crate) fn offers() -> Vec<Offer> {
     let sizes = VCPUS.into_iter().flat_map(|vcpus| {
         GIB_PER_VCPU.map(|gib| Size { vcpus, memory_mib: vcpus * gib * 1024 }.offer())

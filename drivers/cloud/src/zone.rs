@@ -1,4 +1,4 @@
-//! A zone of a provider as a host: its instances are machines that are rented, each of them once.
+//! Presents a provider's zone as a host. Each instance is a machine that is rented exactly once.
 
 mod adopt;
 mod expected;
@@ -36,22 +36,23 @@ use crate::{Cloud, Machine, RentedRegion, State};
 use look::Look;
 use memory::{Memory, Place};
 
-/// Drives a zone. What it remembers is in `memory`, and why.
+/// The driver of a zone. The module `memory` explains what it caches.
 ///
-/// Each driver needs a lease of its own: one that comes after another under the same lease would take what that has asked
-/// for without an answer for never asked for.
+/// Each driver needs a new lease. A second driver under the same lease would not know of the first one's unanswered
+/// requests, and would assume that they were never sent.
 pub struct ZoneDriver {
     region: Arc<RentedRegion>,
     zone: String,
     cluster: ClusterId,
     left: Arc<dyn Fn() -> Duration + Send + Sync>,
     memory: Memory,
-    /// Clouds tell nobody of changes: they are seen in the next listing.
+    /// Never fires: clouds send no events, so changes show up in the next listing.
     changes: broadcast::Sender<VmId>,
 }
 
 impl ZoneDriver {
-    /// A driver of `zone`, for the machines that `cluster` rents there. `left` says how long the zone's lease still lasts.
+    /// Creates a driver for the machines that `cluster` rents in `zone`. `left` returns the remaining time of the
+    /// zone's lease.
     #[must_use]
     pub fn new(
         region: Arc<RentedRegion>,
@@ -69,7 +70,7 @@ impl ZoneDriver {
         self.region.cloud()
     }
 
-    /// Machines in the zone that are not ours. They are never touched.
+    /// Lists the foreign machines in the zone. They are never touched.
     async fn others(&self) -> Result<Vec<Machine>, DriverError> {
         let listing = self.region.machines().await?;
         let is_ours = |it: &Machine| it.key.is_some_and(|key| key.cluster == self.cluster);
@@ -80,7 +81,8 @@ impl ZoneDriver {
 
 #[async_trait]
 impl Driver for ZoneDriver {
-    /// A zone has no size, since the provider's row limits what is rented; and no boot ends what is in it.
+    /// A zone has no capacity, since the provider's row limits what is rented. Its boot id is constant, since no reboot
+    /// ends its guests.
     async fn inventory(&self) -> Result<Inventory, DriverError> {
         let foreign = u32::try_from(self.others().await?.len()).unwrap_or(u32::MAX);
         Ok(Inventory {
@@ -101,7 +103,7 @@ impl Driver for ZoneDriver {
         self.overview().await
     }
 
-    /// The machine runs afterwards: clouds make none that does not. One that is adopted stays as it is.
+    /// Also starts the machine, since clouds cannot create a stopped one. An adopted machine keeps its state.
     async fn prepare(&self, order: &Order) -> Result<(), DriverError> {
         self.rent(order).await
     }
@@ -136,7 +138,7 @@ impl Driver for ZoneDriver {
         self.release_machine(vm, fence).await
     }
 
-    /// Its machine is stopped, and an orphan from then on.
+    /// Stops the VM's machine and keeps it as an orphan.
     async fn set_aside(&self, aside: &Aside, fence: Fence) -> Result<(), DriverError> {
         self.memory.leave(aside.vm, fence)?;
         match self.look(aside.vm).await? {
@@ -159,7 +161,7 @@ impl Driver for ZoneDriver {
         self.end_orphan(id).await
     }
 
-    /// Machines say themselves whose they are.
+    /// Does nothing: each machine's tags name its owner.
     async fn own(&self, _: &Owner) -> Result<(), DriverError> {
         Ok(())
     }
@@ -172,7 +174,7 @@ impl Driver for ZoneDriver {
         self.changes.subscribe()
     }
 
-    /// Clouds keep the end of the log: offsets count from the first byte that they have.
+    /// Clouds keep only the end of the log, so offsets count from the first byte that they still have.
     async fn console_log(
         &self,
         vm: VmId,

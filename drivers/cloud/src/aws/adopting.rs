@@ -1,4 +1,4 @@
-//! Machines that were in the account before: they stay as they are, and get the tags of a machine of ours.
+//! Adoption of existing EC2 instances. Only their tags change.
 
 use async_trait::async_trait;
 use drivers::DriverError;
@@ -14,7 +14,7 @@ impl Adopting for Aws {
         Ok(all.next().map(|instance| instance.examined()).unwrap_or_default())
     }
 
-    /// EC2 compares nothing before it writes tags.
+    /// EC2 has no conditional write for tags.
     async fn mark(&self, id: &str, key: &Key) -> Result<(), DriverError> {
         let machine = self.machine(id).await?;
         if key.may_mark(&machine.name, machine.key)? {

@@ -1,4 +1,4 @@
-//! EC2's answers, as far as they are read. Other elements are skipped.
+//! The parts of EC2's responses that the driver reads. Other elements are ignored.
 
 use domain::region::Offer;
 use serde::Deserialize;
@@ -6,7 +6,7 @@ use serde::Deserialize;
 use super::query::is_burstable;
 use crate::{Cause, Examined, Key, Machine, Reason, State};
 
-/// How EC2 writes a list.
+/// A list in EC2's XML.
 #[derive(Default, Deserialize)]
 pub(super) struct List<T> {
     #[serde(default = "Vec::new")]
@@ -93,7 +93,7 @@ pub(super) struct SpotPrices {
     pub next_token: Option<String>,
 }
 
-/// What a spot machine of a type costs in one zone.
+/// The spot price of a type in one zone.
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub(super) struct SpotPrice {
@@ -120,7 +120,7 @@ pub(super) struct Image {
 #[serde(rename_all = "camelCase")]
 pub(super) struct Disk {
     pub device_name: String,
-    /// None when it is a disk of the host, which costs nothing of its own.
+    /// None for instance store, which has no separate cost.
     ebs: Option<Volume>,
 }
 
@@ -133,7 +133,7 @@ struct Volume {
 }
 
 impl Image {
-    /// The disks that a machine gets as volumes.
+    /// Returns the disks that become EBS volumes.
     pub fn disks(&self) -> impl Iterator<Item = &Disk> {
         self.block_device_mapping.item.iter().filter(|disk| disk.ebs.is_some())
     }
@@ -196,7 +196,7 @@ struct Fate {
 }
 
 impl Instance {
-    /// What matters to whoever adopts it.
+    /// Extracts the properties that matter for adoption.
     pub fn examined(&self) -> Examined {
         let volumes = self.block_device_mapping.item.iter();
         let volumes = volumes.filter_map(|at| Some((&at.device_name, at.ebs.as_ref()?)));
@@ -240,7 +240,7 @@ struct StateReason {
     message: String,
 }
 
-/// Why EC2 has ended a spot machine that it took back.
+/// The state reason of a preempted spot machine.
 const TAKEN_BACK: &str = "Server.SpotInstanceTermination";
 
 impl StateReason {
@@ -317,7 +317,7 @@ pub(super) struct Console {
     pub output: Option<String>,
 }
 
-/// A refusal. EC2 has a list around it, of which it uses one; STS has not.
+/// An error response. EC2 wraps its single error in a list; STS does not.
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "PascalCase")]
 pub(super) struct Refusal {

@@ -1,4 +1,4 @@
-//! Credentials from what AWS hands out: its credentials file, the list of a new access key, `export` lines.
+//! Parses AWS credentials: a credentials file, an access key's CSV file, or `export` lines.
 
 use std::collections::BTreeMap;
 
@@ -8,7 +8,7 @@ pub(super) const KEY: &str = "aws_access_key_id";
 pub(super) const SECRET: &str = "aws_secret_access_key";
 pub(super) const TOKEN: &str = "aws_session_token";
 
-/// Fields with which AWS' own tools act as a role or get other keys. To ignore them could rent in the wrong account.
+/// Fields with which AWS's tools assume a role or fetch other keys. Ignoring them could rent in the wrong account.
 const UNSUPPORTED: [&str; 7] = [
     "role_arn",
     "aws_role_arn",
@@ -60,7 +60,7 @@ fn problem(field: &str, why: &str) -> Problem {
     Problem(format!("{field} {why}"))
 }
 
-/// The list that the console offers for a new access key: a line with names, a line with values.
+/// Parses the console's CSV file for a new access key: a header line and a line of values.
 fn access_key_list(text: &str) -> Option<Fields> {
     let mut lines = text.lines().filter(|line| !line.trim().is_empty());
     let cells = |line: &str| -> Vec<String> {
@@ -77,8 +77,8 @@ fn access_key_list(text: &str) -> Option<Fields> {
     Some(Fields::from([(KEY.to_owned(), key), (SECRET.to_owned(), secret)]))
 }
 
-/// All sections with their fields, whose names are in lower case; variables are in a section without a name. AWS'
-/// configuration file says `[profile x]` where its credentials file says `[x]`.
+/// Parses all sections, with field names in lower case. Shell variables go into an unnamed section. AWS's config file
+/// has `[profile x]` where its credentials file has `[x]`.
 fn profiles(text: &str) -> BTreeMap<String, Fields> {
     let mut profiles: BTreeMap<String, Fields> = BTreeMap::new();
     let mut section = String::new();
@@ -87,7 +87,7 @@ fn profiles(text: &str) -> BTreeMap<String, Fields> {
             let name = name.trim_end_matches(']').trim();
             name.strip_prefix("profile ").unwrap_or(name).trim().clone_into(&mut section);
         } else if let Some((name, value)) = line.split_once('=') {
-            // `export NAME`, `set NAME` and `$Env:NAME` are how shells say it.
+            // Strips the shell syntax of `export NAME`, `set NAME` and `$Env:NAME`.
             let name = name.trim().rsplit([' ', ':']).next().unwrap_or_default().to_lowercase();
             let value = value.trim().trim_end_matches(';').trim_matches(['"', '\'']);
             profiles.entry(section.clone()).or_default().insert(name, value.to_owned());
@@ -96,7 +96,7 @@ fn profiles(text: &str) -> BTreeMap<String, Fields> {
     profiles
 }
 
-/// The fields of the profile that was asked for, else of `default`, else of the only one.
+/// Selects the shell variables if there are any, else the requested profile, else `default`, else the only one.
 fn chosen(mut profiles: BTreeMap<String, Fields>, profile: &str) -> Result<Fields, Problem> {
     if let Some(variables) = profiles.remove("") {
         return Ok(variables);
@@ -120,7 +120,7 @@ fn chosen(mut profiles: BTreeMap<String, Fields>, profile: &str) -> Result<Field
 mod tests {
     use super::*;
 
-    /// What is read, with the secrets, or the problem.
+    /// Compares the parsed values, or the error message, with `expected`.
     #[track_caller]
     fn check(text: &str, profile: &str, expected: &str) {
         let told = match read(text, profile) {
@@ -136,7 +136,7 @@ mod tests {
     }
 
     #[test]
-    fn reads_what_aws_hands_out() {
+    fn all_aws_credential_formats_are_parsed() {
         let file = "# mine\n[default]\naws_access_key_id = AKIA1\naws_secret_access_key=s/1+=\nregion = eu-central-1\n\n\
                     [profile work]\nAWS_ACCESS_KEY_ID=AKIA2\naws_secret_access_key = s2\n[old]\nregion = us-east-1\n";
         check(file, "", "AKIA1 s/1+= eu-central-1");
@@ -151,7 +151,7 @@ mod tests {
     }
 
     #[test]
-    fn names_field_and_remedy_and_no_value() {
+    fn errors_name_field_and_remedy_but_no_value() {
         let file = "[a]\naws_access_key_id=AKIA1\n[b]\naws_access_key_id=ASIA1\naws_secret_access_key=hid den\n";
         check(file, "", "profile default is not in the file: choose one of a, b");
         check(file, "c", "profile c is not in the file: choose one of a, b");

@@ -1,11 +1,10 @@
-//! What machines cost, from the list that ships with the program: the calls that tell prices need rights of their own, and
-//! answer with gigabytes.
+//! Built-in on-demand prices. AWS's pricing API needs extra permissions and returns gigabytes.
 
 use crate::price_list::Prices;
 
 const LIST: &str = include_str!("prices.txt");
 
-/// The prices of a region; none when the list does not have it.
+/// Returns a region's prices; none if the list lacks the region.
 pub(super) fn of(region: &str) -> Option<Prices> {
     Prices::find(LIST, region)
 }
@@ -21,7 +20,7 @@ mod tests {
         for region in regions {
             let prices = of(region).unwrap();
             let types = prices.micros_per_hour.len();
-            // A filter of EC2 takes 200 values.
+            // An EC2 filter takes at most 200 values.
             assert!((20..=200).contains(&types), "{region} has {types}");
             assert!(prices.micros_per_hour.values().all(|price| *price > 1_000), "{region}");
         }

@@ -11,7 +11,7 @@ use jiff::Timestamp;
 use super::answer::Image;
 use crate::{Key, Wanted};
 
-/// Tags that a machine can have; four are our own.
+/// EC2's limit on tags per machine. The driver uses four.
 const TAGS_MAX: usize = 50;
 
 /// One request.
@@ -38,7 +38,7 @@ impl Query {
         self
     }
 
-    /// Only what has one of these values in `name`.
+    /// Adds filter `number`: `name` must have one of `values`.
     fn only(self, number: usize, name: &str, values: &[impl Display]) -> Query {
         let filter = self.with(format!("Filter.{number}.Name"), name);
         values.iter().zip(1..).fold(filter, |query, (value, at)| {
@@ -46,7 +46,7 @@ impl Query {
         })
     }
 
-    /// The page that `token` names, or the first.
+    /// Selects the page for `token`, or the first.
     pub fn page(self, token: Option<&str>) -> Query {
         match token {
             Some(token) => self.with("NextToken", token),
@@ -54,7 +54,7 @@ impl Query {
         }
     }
 
-    /// The body of the request.
+    /// Encodes the request as a form.
     pub fn body(&self) -> String {
         let version = if self.service == "sts" { "2011-06-15" } else { "2016-11-15" };
         let start = format!("Action={}&Version={version}", self.action);
@@ -66,12 +66,12 @@ impl Query {
     }
 }
 
-/// Adds a byte, escaped where AWS wants that.
+/// Appends a byte, percent-encoded as AWS requires.
 fn push(body: &mut String, byte: u8) {
     if byte.is_ascii_alphanumeric() || b"-_.~".contains(&byte) {
         body.push(char::from(byte));
     } else {
-        // Writing to a text cannot fail.
+        // Writing to a `String` cannot fail.
         let _ = write!(body, "%{byte:02X}");
     }
 }
@@ -80,19 +80,19 @@ pub(super) fn identity() -> Query {
     Query { service: "sts", ..Query::ask("GetCallerIdentity") }
 }
 
-/// The zones in the region's data centres. Others want an agreement of their own, and have few machine types.
+/// Lists the regular availability zones. Other zones need an opt-in, and have few machine types.
 pub(super) fn zones() -> Query {
     let query =
         Query::ask("DescribeAvailabilityZones").only(1, "zone-type", &["availability-zone"]);
     query.only(2, "state", &["available"])
 }
 
-/// Which of these types the region has. EC2 refuses a filter with more than 200 values.
+/// Lists those of the types that the region has. EC2 refuses a filter with more than 200 values.
 pub(super) fn types(names: &[&str]) -> Query {
     Query::ask("DescribeInstanceTypes").only(1, "instance-type", names)
 }
 
-/// What spot machines of these types cost from `now` on, in each zone. One that runs Linux in a VPC goes by either name.
+/// Lists the current spot prices of these types in each zone. Linux in a VPC appears under either product description.
 pub(super) fn spot_prices(names: &[&str], now: Timestamp) -> Query {
     let query = Query::ask("DescribeSpotPriceHistory")
         .with("StartTime", now.strftime("%Y-%m-%dT%H:%M:%SZ"))
@@ -113,14 +113,14 @@ pub(super) fn instance(id: &str) -> Query {
     Query::ask("DescribeInstances").with("InstanceId.1", id)
 }
 
-/// The machines of a key. There is one, unless somebody has copied its tags.
+/// Lists the machines with a key: one, unless a user has copied its tags.
 pub(super) fn of(key: &Key) -> Query {
     key.tags().iter().zip(1..).fold(instances(), |query, ((name, value), number)| {
         query.only(number, &format!("tag:{name}"), &[value])
     })
 }
 
-/// Rents a machine. Its disks end with it, whatever the image says.
+/// Rents a machine. Its disks are deleted with it, regardless of the image's setting.
 pub(super) fn run(wanted: &Wanted, image: &Image) -> Query {
     let mut query = Query::change("RunInstances")
         .with("ClientToken", wanted.key)
@@ -161,8 +161,8 @@ pub(super) fn run(wanted: &Wanted, image: &Image) -> Query {
     query
 }
 
-/// Has a request be for a spot machine. EC2 ends such a one when it takes it back, and cannot stop it; a request that
-/// persists would rent another one by itself.
+/// Turns a request into a one-time spot request. EC2 terminates such a machine on preemption, and cannot stop it. A
+/// persistent request would rent a replacement by itself.
 fn spot(query: Query, max_micros: u64) -> Query {
     let (dollars, rest) = (max_micros / 1_000_000, max_micros % 1_000_000);
     query
@@ -173,7 +173,7 @@ fn spot(query: Query, max_micros: u64) -> Query {
         .with("InstanceMarketOptions.SpotOptions.InstanceInterruptionBehavior", "terminate")
 }
 
-/// The VM's labels as far as there is room, and what tells that the machine is ours.
+/// Returns the key's tags, the name, and as many of the VM's labels as fit.
 fn tags(wanted: &Wanted) -> BTreeMap<String, String> {
     let own = wanted.key.tags().map(|(name, value)| (name.to_owned(), value));
     let own = own.into_iter().chain([("Name".to_owned(), wanted.machine_name())]);
@@ -181,14 +181,14 @@ fn tags(wanted: &Wanted) -> BTreeMap<String, String> {
     labels.chain(own).collect()
 }
 
-/// Whether a type's CPUs are shared. Such a machine gets no more of them than its price covers: left to itself, EC2 lends
-/// more and charges for it.
+/// Whether a type has shared CPUs. The driver gives it standard credits, since by default EC2 allows extra CPU use and
+/// charges for it.
 pub(super) fn is_burstable(machine: &str) -> bool {
     let mut name = machine.chars();
     name.next() == Some('t') && name.next().is_some_and(|c| c.is_ascii_digit())
 }
 
-/// Adds the tags of a key to a machine, and leaves its others.
+/// Adds a key's tags to a machine, and keeps its other tags.
 pub(super) fn tag(id: &str, key: &Key) -> Query {
     let query = Query::change("CreateTags").with("ResourceId.1", id);
     key.tags().iter().zip(1..).fold(query, |query, ((name, value), at)| {

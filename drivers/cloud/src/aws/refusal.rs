@@ -1,4 +1,4 @@
-//! What it means when AWS refuses, by the codes in the EC2 API reference ("Error codes") and in that of STS.
+//! Classifies AWS errors by the codes in the API references of EC2 ("Error codes") and STS.
 
 use drivers::{DriverError, ErrorKind};
 
@@ -9,7 +9,7 @@ const UNVERIFIED: &str = "PendingVerification";
 const NO_ADDRESSES: &str = "InsufficientFreeAddressesInSubnet";
 const NO_SPOT_ROLE: &str = "AuthFailure.ServiceLinkedRoleCreationNotPermitted";
 
-/// Codes whose status says something else. Those for "slower" the HTTP layer knows.
+/// Codes whose HTTP status would be misleading. The HTTP layer handles throttling codes.
 const CODES: [(&str, ErrorKind); 34] = [
     ("AuthFailure", ErrorKind::Auth),
     ("Blocked", ErrorKind::Auth),
@@ -22,7 +22,7 @@ const CODES: [(&str, ErrorKind); 34] = [
     ("SignatureDoesNotMatch", ErrorKind::Auth),
     ("UnauthorizedOperation", ErrorKind::Auth),
     ("AccessDenied", ErrorKind::Auth),
-    // The zone has no such machine, now or ever: another zone or type may do.
+    // The zone lacks this type, temporarily or permanently. Another zone or type may work.
     ("InsufficientCapacity", ErrorKind::Capacity),
     (NO_ADDRESSES, ErrorKind::Capacity),
     ("InsufficientInstanceCapacity", ErrorKind::Capacity),
@@ -41,9 +41,9 @@ const CODES: [(&str, ErrorKind); 34] = [
     ("CreditSpecificationUpdateInProgress", ErrorKind::Conflict),
     ("IncorrectInstanceState", ErrorKind::Conflict),
     ("IncorrectState", ErrorKind::Conflict),
-    // The key has a machine, which was asked for in other words: whoever looks finds it.
+    // A request with other parameters created a machine under this key. A lookup will find it.
     ("IdempotentParameterMismatch", ErrorKind::Ambiguous),
-    // The key had a machine, and gets no second one: the VM needs another key.
+    // The key's machine was terminated, so the VM needs a new key.
     ("IdempotentInstanceTerminated", ErrorKind::Capacity),
     ("InvalidInstanceID.NotFound", ErrorKind::NotFound),
     ("OptInRequired", ErrorKind::Permanent),
@@ -51,7 +51,7 @@ const CODES: [(&str, ErrorKind); 34] = [
     (UNVERIFIED, ErrorKind::Transient),
 ];
 
-/// The meaning of an answer that is no success, or cannot be read.
+/// Converts an error response into a driver error.
 pub(super) fn refused(query: &Query, answer: &Answer) -> DriverError {
     let text = String::from_utf8_lossy(&answer.body);
     let said = quick_xml::de::from_str::<Refusal>(&text).unwrap_or_default().said();
@@ -60,7 +60,8 @@ pub(super) fn refused(query: &Query, answer: &Answer) -> DriverError {
     if error.kind != ErrorKind::Auth {
         return error;
     }
-    // `Auth` closes the provider for all VMs. If in doubt, the next listing shows whether the credentials are good.
+    // `Auth` disables the provider for all VMs, so avoid it when in doubt. The next listing shows whether the
+    // credentials are valid.
     let kind = match said.code.as_str() {
         "AuthFailure" if said.message.contains("Not authorized for image") => ErrorKind::Permanent,
         _ if !query.changes || answer.status == 401 => return error,
@@ -90,11 +91,12 @@ pub(super) fn is_subnet_full(error: &DriverError) -> bool {
     error.message.contains(NO_ADDRESSES)
 }
 
-/// AWS' words, or our own where these do not tell what to do.
+/// Returns AWS's message, or our own if that names no remedy.
 fn explained(query: &Query, code: &str, message: &str) -> String {
     match code {
         "UnauthorizedOperation" | "AccessDenied" => {
-            // One request may need several rights. The message names the missing one, and goes on with a long cipher.
+            // A request may need several permissions. The message names the missing one, followed by a long encoded
+            // text.
             let named = message.split("perform: ").nth(1).and_then(|rest| rest.split(' ').next());
             let asked = format!("{}:{}", query.service, query.action);
             format!("the right {} is missing", named.unwrap_or(&asked))

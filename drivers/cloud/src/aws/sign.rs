@@ -11,7 +11,7 @@ use crate::Credentials;
 
 const TYPE: &str = "application/x-www-form-urlencoded; charset=utf-8";
 
-/// Who asks which service in which region.
+/// The credentials and scope of a signature.
 pub(super) struct Signer<'a> {
     pub credentials: &'a Credentials,
     pub region: &'a str,
@@ -46,7 +46,7 @@ impl Signer<'_> {
         headers
     }
 
-    /// Signs `text` with a key that is of use within the scope only.
+    /// Signs `text` with a key derived for the scope.
     fn signature(&self, scope: &str, text: &str) -> String {
         let start = format!("AWS4{}", self.credentials.field(SECRET)).into_bytes();
         let signed = scope.split('/').chain([text]).fold(start, |key, part| {
@@ -57,7 +57,7 @@ impl Signer<'_> {
     }
 }
 
-/// The `Host` header that the request gets: the port is named unless it is the scheme's own.
+/// Returns the `Host` header, with the port unless it is the scheme's default.
 fn host(url: &Url) -> String {
     let host = url.host_str().unwrap_or_default();
     url.port().map_or_else(|| host.to_owned(), |port| format!("{host}:{port}"))

@@ -1,7 +1,7 @@
-//! Machines that were in the subscription before: they stay as they are, and get the tags of a machine of ours.
+//! Adoption of existing Azure machines. Only their tags change.
 //!
-//! What else belongs to such a machine gets none, so nothing of it is cleared away when its VM is deleted: Azure itself deletes
-//! what people have chosen for that, and the rest stays.
+//! Attached resources are not tagged, so the driver never deletes them. When the VM is deleted, Azure deletes those
+//! that the user configured for that, and the rest stays.
 
 use async_trait::async_trait;
 use drivers::DriverError;
@@ -19,7 +19,7 @@ use crate::{Adopting, Examined, Key};
 
 const LOCKS: &str = "2016-09-01";
 
-/// What of a machine matters to whoever adopts it.
+/// The properties of a machine that matter for adoption.
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 struct Details {
@@ -39,7 +39,7 @@ struct Storage {
 #[serde(default, rename_all = "camelCase")]
 struct Disk {
     name: String,
-    /// Azure does not tell it of a machine that has given up its place.
+    /// Azure omits it for a deallocated machine.
     #[serde(rename = "diskSizeGB")]
     size_gib: u32,
     delete_option: Option<String>,
@@ -51,7 +51,7 @@ struct Network {
     network_interfaces: Vec<Attached>,
 }
 
-/// A network card, or a public address on one.
+/// A NIC, or a public address on one.
 #[derive(Deserialize)]
 struct Attached {
     id: String,
@@ -93,7 +93,7 @@ struct Level {
     level: String,
 }
 
-/// Whether it is deleted with the machine. If nobody has said so, it stays.
+/// Whether a resource is deleted with its machine. By default it stays.
 fn ends(delete_option: &Option<String>) -> bool {
     delete_option.as_deref() == Some("Delete")
 }
@@ -113,7 +113,7 @@ impl Disk {
     }
 }
 
-/// What stays of a network card and its public addresses when the machine is deleted.
+/// Describes which of a NIC and its public addresses outlive the machine.
 async fn left_of(session: &Session, card: &Attached) -> Result<Vec<String>, DriverError> {
     let all = "$expand=ipConfigurations/publicIPAddress";
     let path = format!("{}?api-version={NETWORK}&{all}", card.id);
@@ -130,7 +130,7 @@ async fn left_of(session: &Session, card: &Attached) -> Result<Vec<String>, Driv
     Ok(card.into_iter().chain(public).collect())
 }
 
-/// What a machine has that VMs do not, and why it cannot become one.
+/// Lists the machine's features that a VM lacks, and the obstacles to adoption.
 fn examined(machine: &Resource<Details>, locks: &[Lock]) -> Examined {
     let Details { priority, storage_profile: Storage { os_disk, data_disks }, .. } =
         &machine.properties;
@@ -153,7 +153,7 @@ fn examined(machine: &Resource<Details>, locks: &[Lock]) -> Examined {
             .push(format!("{owner} manages it, and may replace it; detach it from there first"));
     }
     if priority == "Spot" {
-        // Once it is stopped nothing tells it from one that Azure has taken back.
+        // A stopped spot machine cannot be distinguished from a preempted one.
         let message = "it is a spot machine; create a new VM with `novacron vm create --spot`";
         obstacles.push(message.to_owned());
     }
@@ -181,7 +181,7 @@ impl Adopting for Azure {
         Ok(examined)
     }
 
-    /// Azure refuses the new tags if the machine has changed since these were read.
+    /// Writes conditionally on the machine's etag.
     async fn mark(&self, id: &str, key: &Key) -> Result<(), DriverError> {
         let path = format!("{id}?api-version={COMPUTE}");
         let machine: Resource<IgnoredAny> = self.session.get("get-machine", path.clone()).await?;
@@ -207,7 +207,8 @@ mod tests {
 
     use super::*;
 
-    /// A machine with a disk for the system and one for data, each with what becomes of it, and how it differs from others.
+    /// Examines a machine with a system and a data disk. `ends` has their delete options; `more` overrides one JSON
+    /// field.
     fn check(
         ends: [&str; 2],
         more: (&str, Value),
@@ -237,7 +238,7 @@ mod tests {
     }
 
     #[test]
-    fn what_matters_to_the_vm_is_told() {
+    fn examination_reports_lost_features_and_obstacles() {
         let (gone, hidden) = (["Delete", "Delete"], "disk data: it stays, is not shown");
         let spot = |priority: &str| ("/properties/priority", json!(priority));
         check(gone, spot("Regular"), None, &[hidden], "");

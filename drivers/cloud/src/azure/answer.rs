@@ -1,13 +1,13 @@
-//! What it means when Azure refuses, by its documented error codes.
+//! Classifies Azure errors by their documented codes.
 
 use drivers::{DriverError, ErrorKind};
 use serde::{Deserialize, de::DeserializeOwned};
 
 use crate::{Cause, http::Answer};
 
-/// Codes whose status says something else, or that come with an operation and have none.
+/// Codes whose HTTP status would be misleading, or that come from an operation and have no status.
 const CODES: [(&str, ErrorKind); 31] = [
-    // The zone has no such machine, now or ever: another zone or type may do.
+    // The zone lacks this type, temporarily or permanently. Another zone or type may work.
     ("AllocationFailed", ErrorKind::Capacity),
     ("OverconstrainedAllocationRequest", ErrorKind::Capacity),
     ("OverconstrainedZonalAllocationRequest", ErrorKind::Capacity),
@@ -17,11 +17,11 @@ const CODES: [(&str, ErrorKind); 31] = [
     ("ZonalAllocationFailed", ErrorKind::Capacity),
     ("QuotaExceeded", ErrorKind::Quota),
     ("ResourceQuotaExceeded", ErrorKind::Quota),
-    // Something else is under way with the machine, or with what belongs to it.
+    // Another operation is in progress on the machine or its resources.
     ("AnotherOperationInProgress", ErrorKind::Conflict),
     ("InUsePublicIpAddressCannotBeDeleted", ErrorKind::Conflict),
     ("NicInUse", ErrorKind::Conflict),
-    // For three minutes, if the machine could not be made.
+    // Lasts three minutes after a failed creation.
     ("NicReservedForAnotherVm", ErrorKind::Conflict),
     ("OperationPreempted", ErrorKind::Conflict),
     ("PublicIPAddressCannotBeDeleted", ErrorKind::Conflict),
@@ -30,11 +30,11 @@ const CODES: [(&str, ErrorKind); 31] = [
     ("InternalExecutionError", ErrorKind::Transient),
     ("InternalOperationError", ErrorKind::Transient),
     ("NetworkingInternalOperationError", ErrorKind::Transient),
-    // The account itself is closed.
+    // The subscription itself is unusable.
     ("InvalidSubscriptionId", ErrorKind::Auth),
     ("ReadOnlyDisabledSubscription", ErrorKind::Auth),
     ("SubscriptionNotFound", ErrorKind::Auth),
-    // The credentials are good.
+    // The credentials are valid, so these are not `Auth`.
     ("InvalidParameter", ErrorKind::Permanent),
     ("MissingSubscriptionRegistration", ErrorKind::Permanent),
     ("AzureSpotFeatureNotEnabledForSubscription", ErrorKind::Permanent),
@@ -51,7 +51,7 @@ struct Refusal {
     error: Fault,
 }
 
-/// What Azure says of a failure: of a request, or of an operation that went on after the answer.
+/// Azure's error for a request or an asynchronous operation.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default)]
 pub(super) struct Fault {
@@ -60,7 +60,8 @@ pub(super) struct Fault {
 }
 
 impl Fault {
-    /// The code that counts: `OperationNotAllowed` means four things, and each kind of resource has a limit with a code of its own.
+    /// Normalizes the code: `OperationNotAllowed` has four meanings, and each kind of resource has its own code for its
+    /// limit.
     fn meant(&self) -> &str {
         let message = self.message.to_ascii_lowercase();
         match self.code.as_str() {
@@ -77,7 +78,7 @@ impl Fault {
         }
     }
 
-    /// Azure's words, or our own where these do not tell what to do.
+    /// Returns Azure's message, or our own if that names no remedy.
     fn explained(&self) -> String {
         let right = self.message.split("perform action '").nth(1);
         match (self.code.as_str(), right.and_then(|rest| rest.split('\'').next())) {
@@ -91,7 +92,7 @@ impl Fault {
         }
     }
 
-    /// The error that an operation has ended with.
+    /// Converts a failed operation's error into a driver error.
     pub(super) fn error(&self) -> DriverError {
         let known = CODES.iter().find(|(code, _)| *code == self.meant());
         let kind = known.map_or(ErrorKind::Permanent, |(_, kind)| *kind);
@@ -106,7 +107,7 @@ pub(super) fn cause(code: &str, message: &str) -> Cause {
     causes.into_iter().find(|(of, _)| *of == kind).map_or(Cause::Other, |(_, cause)| cause)
 }
 
-/// Makes a refusal an error.
+/// Passes a successful response through, and converts any other into an error.
 pub(super) fn accepted(answer: Answer, changes: bool) -> Result<Answer, DriverError> {
     if answer.status < 300 {
         return Ok(answer);
@@ -114,9 +115,10 @@ pub(super) fn accepted(answer: Answer, changes: bool) -> Result<Answer, DriverEr
     let fault = serde_json::from_slice::<Refusal>(&answer.body).unwrap_or_default().error;
     let error = answer.refusal(changes, &CODES, fault.meant(), &fault.explained());
     match answer.status {
-        // There is one of this name already.
+        // The name exists already, or the etag is stale.
         412 => Err(DriverError::new(ErrorKind::Conflict, error.message)),
-        // The credentials are good, and other VMs need other rights: the provider stays open.
+        // Not `Auth`, which disables the provider: the credentials are valid, and other VMs may not need this
+        // permission.
         403 if changes && error.kind == ErrorKind::Auth => {
             Err(DriverError::new(ErrorKind::Permanent, error.message))
         }
@@ -124,7 +126,7 @@ pub(super) fn accepted(answer: Answer, changes: bool) -> Result<Answer, DriverEr
     }
 }
 
-/// Reads what was asked for.
+/// Parses a JSON response.
 pub(super) fn parse<T: DeserializeOwned>(answer: &Answer) -> Result<T, DriverError> {
     let unclear = |error| answer.refusal(false, &[], "", &format!("what cannot be read ({error})"));
     serde_json::from_slice(&answer.body).map_err(unclear)
@@ -151,7 +153,7 @@ mod tests {
     }
 
     #[test]
-    fn tells_what_a_refusal_means() {
+    fn refusals_map_to_error_kinds() {
         let quota = "Operation could not be completed as it results in exceeding approved Total Regional Cores quota.";
         let right = "The client 'x' does not have authorization to perform action 'Microsoft.Compute/virtualMachines/write' over scope '/'";
         let denied = ("AuthorizationFailed", right);
@@ -192,9 +194,9 @@ mod tests {
         check(403, false, denied, ErrorKind::Auth, named);
     }
 
-    /// A proxy says that while it lacks a route.
+    /// A proxy without a route also returns 404.
     #[test]
-    fn only_azure_itself_knows_that_something_is_gone() {
+    fn a_404_without_an_azure_error_is_not_treated_as_missing() {
         let gateway = r#"{"message": "no Route matched with those values"}"#;
         for body in ["", "404 page not found\n", "{}", gateway] {
             for (changes, kind) in [(false, ErrorKind::Transient), (true, ErrorKind::Ambiguous)] {
@@ -205,7 +207,7 @@ mod tests {
     }
 
     #[test]
-    fn tells_why_an_operation_has_failed() {
+    fn failed_operations_map_to_error_kinds() {
         for (code, kind) in [
             ("ZonalAllocationFailed", ErrorKind::Capacity),
             ("InternalOperationError", ErrorKind::Transient),

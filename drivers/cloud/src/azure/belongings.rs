@@ -1,4 +1,4 @@
-//! What belongs to machines: network cards, public addresses and disks.
+//! Resources attached to machines: NICs, public addresses and disks.
 
 use std::{collections::BTreeMap, net::IpAddr};
 
@@ -7,14 +7,14 @@ use serde::{Deserialize, de::IgnoredAny};
 use super::machine::Resource;
 use crate::Machine;
 
-/// All that a resource group has of it in a region.
+/// All such resources of a resource group in one region.
 pub(super) struct Belongings {
     pub(super) cards: Vec<Resource<Card>>,
     pub(super) public: Vec<Resource<Public>>,
     pub(super) disks: Vec<Resource<IgnoredAny>>,
 }
 
-/// What matters of a network card.
+/// The properties of a NIC that the driver reads.
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 pub(super) struct Card {
@@ -42,7 +42,7 @@ struct Reference {
     id: String,
 }
 
-/// What matters of a public address.
+/// The properties of a public address that the driver reads.
 #[derive(Default, Deserialize)]
 #[serde(default)]
 pub(super) struct Public {
@@ -51,7 +51,7 @@ pub(super) struct Public {
 }
 
 impl Belongings {
-    /// Each as what is left of a machine, in the order in which they can be deleted.
+    /// Returns each resource as a leftover, in an order in which they can be deleted.
     pub(super) fn leftovers(&self) -> impl Iterator<Item = Machine> {
         let cards = self.cards.iter().map(Resource::leftover);
         let public = self.public.iter().map(Resource::leftover);

@@ -1,4 +1,4 @@
-//! What opens an account: a service principal, as `az ad sp create-for-rbac` prints it, also with `--sdk-auth` or `--json-auth`.
+//! Parses a service principal as `az ad sp create-for-rbac` prints it, also with `--sdk-auth` or `--json-auth`.
 
 use std::collections::BTreeMap;
 
@@ -6,7 +6,7 @@ use serde_json::Value;
 
 use crate::{Credentials, Problem, Secret};
 
-/// The fields that are kept, under the names that `--sdk-auth` has, and what else they are called.
+/// The stored fields: the name with `--sdk-auth`, and its alias.
 const FIELDS: [(&str, &str); 8] = [
     ("clientId", "appId"),
     ("clientSecret", "password"),
@@ -14,17 +14,17 @@ const FIELDS: [(&str, &str); 8] = [
     ("subscriptionId", "subscription"),
     (LOGIN, ""),
     (MANAGEMENT, ""),
-    // People add these.
+    // Users add these by hand.
     (GROUP, ""),
     (SUBNET, ""),
 ];
-/// Where tokens are issued, unless that is Azure's public cloud.
+/// The token endpoint, if not that of Azure's public cloud.
 pub(super) const LOGIN: &str = "activeDirectoryEndpointUrl";
-/// Where the API is, unless that is Azure's public cloud.
+/// The API endpoint, if not that of Azure's public cloud.
 pub(super) const MANAGEMENT: &str = "resourceManagerEndpointUrl";
-/// The resource group that machines are made in.
+/// The resource group for new machines.
 pub(super) const GROUP: &str = "resourceGroup";
-/// The id of the subnet that machines get.
+/// The id of the subnet for new machines.
 pub(super) const SUBNET: &str = "subnetId";
 
 /// Reads a service principal. `profile` chooses one of the subscriptions that it may use, by id or name.
@@ -78,7 +78,7 @@ pub(crate) fn read(text: &str, profile: &str) -> Result<Credentials, Problem> {
 mod tests {
     use super::*;
 
-    /// What is read, or the problem, which shows no value.
+    /// Checks the parsed values or the error message, which must show no value.
     fn check(text: &str, profile: &str, expected: &str) {
         let told = match read(text, profile) {
             Ok(read) => {
@@ -92,7 +92,7 @@ mod tests {
     }
 
     #[test]
-    fn reads_what_az_prints() {
+    fn output_of_az_is_parsed() {
         let plain =
             r#"{"appId": "a", "displayName": "novacron", "password": "p~1", "tenant": "t"}"#;
         check(plain, "", "a p~1 t ");
@@ -108,7 +108,7 @@ mod tests {
     }
 
     #[test]
-    fn names_field_and_remedy_and_no_value() {
+    fn errors_name_field_and_remedy_but_no_value() {
         check("hidden", "", "the file is not the JSON");
         check("[\"hidden\"]", "", "the file is not the JSON");
         check(r#"{"appId": "hidden", "tenant": "t"}"#, "", "password is missing");

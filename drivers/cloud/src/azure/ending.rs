@@ -1,4 +1,4 @@
-//! How machines end, with all that Azure has made along with them.
+//! Deletes machines and their attached resources.
 
 use drivers::{DriverError, ErrorKind};
 use http::Method;
@@ -6,12 +6,12 @@ use http::Method;
 use super::{Azure, COMPUTE, DISKS, NETWORK, session::Call};
 use crate::{Cloud, Key, adopting::is_adopted};
 
-/// Whether an id is that of a machine, and not of what belongs to one.
+/// Whether a resource id names a machine rather than an attached resource.
 pub(super) fn is_machine(id: &str) -> bool {
     id.contains("/virtualmachines/")
 }
 
-/// The version of the API for what has this id.
+/// Returns the API version for a resource id.
 pub(super) fn version(id: &str) -> &'static str {
     if id.contains("/microsoft.network/") {
         NETWORK
@@ -23,7 +23,7 @@ pub(super) fn version(id: &str) -> &'static str {
 }
 
 impl Azure {
-    /// Ends what has the key: the thing of that id, or all that is found.
+    /// Deletes the resource `id`, or without it everything under the key.
     pub(super) async fn end_all(&self, key: &Key, id: Option<&str>) -> Result<(), DriverError> {
         let ids = match id {
             Some(id) => vec![id.to_owned()],
@@ -40,10 +40,10 @@ impl Azure {
         Ok(())
     }
 
-    /// Ends one thing. The answer is whether it has ended already.
+    /// Deletes one resource. Returns whether the deletion has finished.
     async fn end(&self, key: &Key, id: &str) -> Result<bool, DriverError> {
-        // The disk of a machine that was rented goes too, so there is no use in waiting for the guest. An adopted one may have
-        // disks that stay.
+        // Force the deletion of a rented machine, since its disk is deleted too. An adopted one may have disks that
+        // stay, so its guest must shut down.
         let force = match is_machine(id) && !is_adopted(key.vm) {
             true => "&forceDeletion=true",
             false => "",
@@ -55,7 +55,8 @@ impl Azure {
         }
     }
 
-    /// Ends what is left of a machine that has ended. What Azure keeps for a while is listed, and ended later.
+    /// Deletes the leftovers of a deleted machine. Those that Azure still reserves show up in listings and are deleted
+    /// later.
     async fn clear(&self, key: &Key) -> Result<(), DriverError> {
         let all = self.belongings().await?;
         for left in all.leftovers().filter(|it| it.key.as_ref() == Some(key)) {

@@ -1,11 +1,11 @@
-//! Images of our own. A disk is uploaded once, whoever asks and whatever breaks off.
+//! Uploads images to Azure. Each disk is uploaded once, even with retries and concurrent callers.
 //!
 //! ```text
-//!  a disk for uploads ─► a URL to write to ─► its parts ─► no URL any more ─► an image of the disk ─► no disk any more
+//!  create upload disk ─► get write URL ─► write parts ─► revoke URL ─► create image ─► delete disk
 //! ```
 //!
-//! Disk and image are named by what is in them. Whoever finds the image is done; whoever finds only the disk begins it anew,
-//! so that of two who upload the same at one time the second goes on.
+//! Disk and image are named after the content's hash. If the image exists, the upload is done. If only the disk exists,
+//! the upload starts over, so of two concurrent uploads the second one wins.
 
 use std::time::Duration;
 
@@ -24,12 +24,12 @@ use tokio::io::{AsyncReadExt, Chain};
 use super::{Azure, COMPUTE, DISKS, answer, machine::Resource, session::Call, vhd};
 use crate::{Images, Secret, http::Content, part};
 
-/// What is written at one time; Azure takes no more.
+/// Azure's limit for one write.
 const PART_BYTES: u64 = 4 << 20;
-/// What a disk for a machine begins with: code that a BIOS runs, and then the partitions.
+/// The boot sector, and the BIOS boot code at its start.
 const SECTOR_BYTES: u64 = 512;
 const CODE_BYTES: usize = 440;
-/// How long Azure may take to make a disk or an image.
+/// Timeout for creating a disk or an image.
 const PATIENCE: Duration = Duration::from_secs(900);
 /// The tag with the name that the image has in the cluster.
 const NAME: &str = "novacron-image";
@@ -46,7 +46,7 @@ struct Access {
     url: String,
 }
 
-/// The bytes of a disk from the first one on, of which some have been looked at.
+/// A disk's content, with the sector that was already read put back in front.
 type Bytes = Chain<std::io::Cursor<Vec<u8>>, Content>;
 
 #[async_trait]
@@ -87,11 +87,11 @@ impl Azure {
         }
     }
 
-    /// Deletes the disk of an upload, also while somebody writes to it.
+    /// Deletes an upload's disk, even while another caller writes to it.
     async fn discard(&self, disk: &str) -> Result<(), DriverError> {
         match self.close(disk).await {
             Err(error) if error.kind == ErrorKind::NotFound => return Ok(()),
-            // If it cannot be deleted as it is, Azure says so.
+            // If this error matters, the deletion fails too.
             Ok(()) | Err(_) => {}
         }
         let path = format!("{disk}?api-version={DISKS}");
@@ -107,7 +107,7 @@ impl Azure {
         mut content: Content,
     ) -> Result<(), DriverError> {
         let head = part::next(&mut content, SECTOR_BYTES).await?;
-        // What boots with a BIOS may boot with UEFI too, and never the other way round.
+        // An image with BIOS boot code may also support UEFI; one without it needs UEFI.
         let boots_with_bios = head[..CODE_BYTES].iter().any(|byte| *byte != 0);
         let generation = if boots_with_bios { "V1" } else { "V2" };
         let size_bytes = vhd::size(disk.size_bytes) + vhd::FOOTER_BYTES;
@@ -134,7 +134,7 @@ impl Azure {
         self.change(Call { body: Some(body), ..Call::change(name, Method::PUT, path) }).await
     }
 
-    /// Asks for a URL to write to, and for so long as an upload may take.
+    /// Requests a write URL that is valid for as long as the upload may take.
     async fn open(&self, disk: &str, size_bytes: u64) -> Result<Secret, DriverError> {
         let seconds = PATIENCE.as_secs() + size_bytes / UPLOAD_BYTES_PER_S_MIN;
         let path = format!("{disk}/beginGetAccess?api-version={DISKS}");
@@ -145,13 +145,13 @@ impl Azure {
         Ok(Secret::new(access.url))
     }
 
-    /// Takes the URL back. Only then the disk can be used.
+    /// Revokes the write URL, which makes the disk usable.
     async fn close(&self, disk: &str) -> Result<(), DriverError> {
         let path = format!("{disk}/endGetAccess?api-version={DISKS}");
         self.change(Call::change("close-disk", Method::POST, path)).await
     }
 
-    /// Writes a disk, but for what is zero in it.
+    /// Writes a disk and its VHD footer, skipping parts that are all zeros.
     async fn fill(&self, url: &Secret, disk: &File, mut bytes: Bytes) -> Result<(), DriverError> {
         let mut offset = 0;
         while offset < disk.size_bytes {
@@ -168,7 +168,7 @@ impl Azure {
         self.write(url, size, &vhd::footer(size, id)).await
     }
 
-    /// Writes a part of a disk, again if its answer is lost: it has the same bytes then.
+    /// Writes one part, with retries. That is safe because the bytes are the same.
     async fn write(&self, url: &Secret, offset: u64, part: &[u8]) -> Result<(), DriverError> {
         let pauses = ExponentialBuilder::default().with_max_times(5).with_jitter().build();
         for pause in pauses {
@@ -180,7 +180,7 @@ impl Azure {
         self.session.write_signed(url, offset, part).await
     }
 
-    /// Has something changed, and waits until it is.
+    /// Sends a change and waits until it has finished.
     async fn change(&self, call: Call) -> Result<(), DriverError> {
         self.session.finish(self.session.ask(&call).await?, PATIENCE).await.map(drop)
     }

@@ -1,4 +1,4 @@
-//! What a token is asked for with, what the answer says, and which subscription it is for.
+//! Token requests and responses, and the choice of subscription.
 
 use std::time::Duration;
 
@@ -26,7 +26,7 @@ pub(super) fn request(credentials: &Credentials, audience: &str) -> Request {
         ("client_secret", credentials.field("clientSecret")),
         ("scope", scope.as_str()),
     ];
-    // A query is written like a form.
+    // A query string has the same encoding as a form.
     let written = Url::parse_with_params("https://form", form);
     let body = written.ok().and_then(|url| url.query().map(str::to_owned)).unwrap_or_default();
     Request {
@@ -60,7 +60,7 @@ pub(super) fn issued(answer: &Answer) -> Result<(Duration, Secret), DriverError>
             // Entra ID has not looked at the credentials.
             return Err(answer.refusal(false, &[], "", ""));
         }
-        // Numbers for Microsoft's support follow, each in a line.
+        // Further lines hold ids for Microsoft's support.
         let why = refusal.error_description.lines().next().unwrap_or_default().to_owned();
         let message = format!(
             "Microsoft Entra ID refuses the service principal: {why}; a new password takes some minutes to work. If it is refused for \
@@ -84,7 +84,7 @@ pub(super) struct Subscription {
     display_name: String,
 }
 
-/// Whether it is an id, and no name: what is in the file needs no look then.
+/// Whether the text is a subscription id. Unlike a name, that needs no lookup.
 pub(super) fn is_id(text: &str) -> bool {
     uuid::Uuid::parse_str(text).is_ok()
 }

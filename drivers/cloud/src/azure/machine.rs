@@ -1,4 +1,4 @@
-//! What Azure says of a machine, and of anything else that has tags.
+//! Azure's machines and other tagged resources, as the API returns them.
 
 use std::{collections::BTreeMap, net::IpAddr};
 
@@ -7,7 +7,7 @@ use serde::Deserialize;
 use super::{answer::cause, ending::is_machine};
 use crate::{Cause, Key, Machine, Reason, State, adopting::is_adopted};
 
-/// The tag with the zone, for what has none of its own.
+/// The tag with the zone, for resources that have none.
 pub(super) const ZONE: &str = "novacron-zone";
 
 /// Anything in a resource group.
@@ -19,21 +19,21 @@ pub(super) struct Resource<P> {
     #[serde(default)]
     pub(super) location: String,
     pub(super) tags: Option<BTreeMap<String, String>>,
-    /// Another one after each change. Only machines have it.
+    /// Changes with each update. Only machines have it.
     pub(super) etag: Option<String>,
     zones: Option<Vec<String>>,
-    /// What it belongs to: a machine's scale set, or a disk's machine.
+    /// The owner: a machine's scale set, or a disk's machine.
     #[serde(rename = "managedBy")]
     pub(super) managed_by: Option<String>,
     pub(super) properties: P,
 }
 
-/// What matters of a machine.
+/// The properties of a machine that the driver reads.
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 pub(super) struct Vm {
     hardware_profile: Hardware,
-    /// `Spot`, or another word.
+    /// `Spot` for spot machines.
     priority: String,
     provisioning_state: String,
     instance_view: View,
@@ -60,19 +60,20 @@ struct Status {
 }
 
 impl<P> Resource<P> {
-    /// Its id. Azure does not always write it with the same capital letters.
+    /// Returns the id in lower case, since Azure's capitalization varies.
     pub(super) fn id(&self) -> String {
         self.id.to_lowercase()
     }
 
-    /// The key in its tags, unless a person has made it as a copy of what was made under that key.
+    /// Returns the key in its tags, unless the resource is a user's copy.
     pub(super) fn key(&self) -> Option<Key> {
         let (id, key) = (self.id(), Key::read(|name| self.tag(name))?);
         if is_adopted(key.vm) {
-            // Only the machine itself was marked. Its cards and disks were there before, and are never cleared away.
+            // Only the machine itself was tagged. Its NICs and disks predate the adoption, and are never deleted as
+            // leftovers.
             return is_machine(&id).then_some(key);
         }
-        // Azure chooses the names of cards and addresses.
+        // Azure chooses the names of NICs and addresses.
         let is_named_by_azure = id.contains("/microsoft.network/");
         key.unless_copied(|key| is_named_by_azure || self.name.ends_with(&key.suffix()))
     }
@@ -88,8 +89,8 @@ impl<P> Resource<P> {
         zone.unwrap_or_else(|| self.location.clone())
     }
 
-    /// What is left of a machine that is gone or was never made. It counts as one that is broken, so that whoever looks for
-    /// machines finds and ends it.
+    /// Presents the resource as the leftover of a machine. It counts as a broken machine, so that it is listed and
+    /// deleted like one.
     pub(super) fn leftover(&self) -> Machine {
         Machine {
             id: self.id(),
@@ -108,7 +109,7 @@ impl<P> Resource<P> {
 }
 
 impl Resource<Vm> {
-    /// What it does, as a separate list says.
+    /// Attaches the instance view, which comes from a separate list.
     pub(super) fn with(mut self, view: Option<&View>) -> Resource<Vm> {
         self.properties.instance_view = view.cloned().unwrap_or_default();
         self
@@ -118,7 +119,8 @@ impl Resource<Vm> {
         (self.id(), self.properties.instance_view)
     }
 
-    /// Whether a machine of ours may run though its last change has failed: the list of states rarely leaves one out.
+    /// Whether this is our machine, its last change failed, and its power state is missing, so that it may be running.
+    /// The list of states omits a machine in rare cases.
     pub(super) fn is_unseen(&self) -> bool {
         let vm = &self.properties;
         let has_failed = matches!(vm.provisioning_state.as_str(), "Failed" | "Canceled");
@@ -151,7 +153,7 @@ impl Vm {
         let power = self.said("PowerState/").map_or("", |(power, _)| power);
         match (self.provisioning_state.as_str(), power) {
             ("Deleting", _) => State::Changing,
-            // It executes before Azure has heard from the guest, and also if it never does.
+            // It runs before its guest reports to Azure, and even if the guest never does.
             (_, "running") => State::Running,
             ("Succeeded" | "Failed" | "Canceled", "stopped" | "deallocated") => State::Stopped,
             ("Failed" | "Canceled", _) => State::Broken,
@@ -159,7 +161,7 @@ impl Vm {
         }
     }
 
-    /// Whether Azure has taken it back. Nobody else deallocates a spot machine: it is never stopped by us.
+    /// Whether it was preempted. The driver never stops a spot machine, so only Azure deallocates one.
     fn is_evicted(&self) -> bool {
         let power = self.said("PowerState/").map(|(power, _)| power);
         self.priority == "Spot" && self.state() == State::Stopped && power == Some("deallocated")
@@ -199,7 +201,7 @@ mod tests {
     }
 
     #[test]
-    fn its_power_says_what_a_machine_does() {
+    fn state_follows_from_provisioning_and_power_state() {
         for (provisioning, power, state) in [
             ("Creating", "PowerState/creating", State::Changing),
             ("Creating", "PowerState/running", State::Running),
@@ -208,11 +210,11 @@ mod tests {
             ("Updating", "PowerState/deallocated", State::Changing),
             ("Succeeded", "PowerState/deallocated", State::Stopped),
             ("Succeeded", "PowerState/stopped", State::Stopped),
-            // Azure does not always know.
+            // Azure sometimes reports no power state.
             ("Succeeded", "", State::Changing),
-            // It could not be started: it may be tried again.
+            // The start failed, and may be retried.
             ("Failed", "PowerState/deallocated", State::Stopped),
-            // The guest has not told Azure that it runs.
+            // The guest has not reported to Azure.
             ("Failed", "PowerState/running", State::Running),
             ("Failed", "PowerState/creating", State::Broken),
             ("Deleting", "PowerState/running", State::Changing),

@@ -1,4 +1,4 @@
-//! The subnet that machines are in: the one that a person has named, or one of our own in each region.
+//! The subnet for machines: the one that the user named, or one that the driver creates in each region.
 
 use drivers::{DriverError, ErrorKind};
 use http::Method;
@@ -14,9 +14,10 @@ use super::{
 const NAME: &str = "default";
 const ADDRESSES: &str = "10.0.0.0/16";
 
-/// Makes sure that there is a subnet in a region. `group` is the path of the resource group. The answer is the subnet's id.
+/// Creates the region's network if it is missing, and returns the subnet's id. `group` is the path of the resource
+/// group.
 ///
-/// What is there is never changed, since people add rules and subnets.
+/// Existing resources are never changed, since users add rules and subnets.
 pub(super) async fn ensure(
     session: &Session,
     group: &str,

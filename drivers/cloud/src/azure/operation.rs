@@ -1,4 +1,4 @@
-//! What goes on after its answer: Azure names a URL that tells how it ends.
+//! Asynchronous operations: Azure responds with a URL to poll for the result.
 
 use std::time::Duration;
 
@@ -13,15 +13,15 @@ use super::{
 };
 use crate::http::Answer;
 
-/// How long it is waited for. Whoever asked for it looks at the machine then.
+/// Default timeout for an operation. After it, the caller polls the machine instead.
 const PATIENCE: Duration = Duration::from_secs(30);
-/// Between two looks, unless Azure says; and at least and at most, whatever it says.
+/// Polling interval without `Retry-After`, and the bounds for that header.
 const PAUSE: Duration = Duration::from_secs(1);
 const PAUSES: (Duration, Duration) = (Duration::from_millis(100), Duration::from_secs(10));
 
 #[derive(Deserialize)]
 struct Operation {
-    /// An operation says it; what `Location` leads to may be anything.
+    /// Missing in responses from a `Location` URL, which may have any shape.
     #[serde(default)]
     status: String,
     #[serde(default)]
@@ -38,13 +38,13 @@ fn pause(headers: &HeaderMap) -> Duration {
 }
 
 impl Session {
-    /// Waits for what an answer has begun, and says why it has failed. What takes longer goes on by itself:
-    /// then the answer is false.
+    /// Waits for the operation that a response began, and fails if that does. Returns false if it is still running
+    /// after `PATIENCE`.
     pub(super) async fn follow(&self, answer: Answer) -> Result<bool, DriverError> {
         Ok(self.last(answer, PATIENCE).await?.is_some())
     }
 
-    /// Waits until what an answer has begun is over. To take longer is a failure.
+    /// Waits for the operation that a response began. A timeout is an error.
     pub(super) async fn finish(
         &self,
         answer: Answer,
@@ -56,7 +56,7 @@ impl Session {
         })
     }
 
-    /// The same, and what came of it. An operation only says that it is over: that lies at another URL.
+    /// Like `finish`, but returns the operation's result, which is at another URL than its status.
     pub(super) async fn result(
         &self,
         answer: Answer,
@@ -72,7 +72,7 @@ impl Session {
         }
     }
 
-    /// The last answer about what another one has begun, if it comes in time.
+    /// Polls an operation and returns the final response; none on timeout.
     async fn last(
         &self,
         answer: Answer,

@@ -1,5 +1,4 @@
-//! What machines cost, from the list that ships with the program. Azure's own list is at another address, in thousands of
-//! pages.
+//! Built-in on-demand prices. Azure's own list is on another host, and has thousands of pages.
 
 use std::collections::BTreeMap;
 
@@ -16,7 +15,7 @@ pub(super) struct Prices {
     pub(super) micros_per_hour: BTreeMap<&'static str, u64>,
 }
 
-/// The prices of a region; none when the list does not have it.
+/// Returns a region's prices; none if the list lacks the region.
 pub(super) fn of(region: &str) -> Option<Prices> {
     let section = LIST.split("\n\n").skip(1).find_map(|section| {
         let (name, rest) = section.split_once(' ')?;

@@ -1,5 +1,4 @@
-//! The request for a machine, with all that belongs to it. Azure makes card, address and disk along with the machine, and ends
-//! them with it.
+//! Builds the request for a machine. Azure creates and deletes its NIC, address and disk along with it.
 
 use std::collections::BTreeMap;
 
@@ -16,14 +15,14 @@ use crate::{Key, Wanted};
 
 /// The user whom Azure creates. cloud-init gives it the SSH keys that are in the user data.
 const USER: &str = "azureuser";
-/// The version of the network's API that Azure itself makes the card with.
+/// The network API version with which Azure creates the NIC.
 const CARDS: &str = "2022-11-01";
-/// GB. Azure refuses a disk that is smaller than that of the image, and nearly all images for Linux have this one.
+/// GB. Azure refuses a disk smaller than the image, and nearly all Linux images have this size.
 const DISK_MIN: u32 = 30;
 /// Azure's limit for one resource.
 pub(super) const TAGS_MAX: usize = 50;
 
-/// Where a machine is to be.
+/// The region and network of a new machine.
 pub(super) struct Place<'a> {
     pub(super) region: &'a str,
     pub(super) subnet: &'a str,
@@ -31,7 +30,7 @@ pub(super) struct Place<'a> {
     pub(super) is_public: bool,
 }
 
-/// The request. `secret` is that of the service principal.
+/// Builds the request body. `secret` is the service principal's.
 pub(super) fn request(
     wanted: &Wanted,
     place: &Place<'_>,
@@ -96,17 +95,17 @@ pub(super) fn request(
     Ok(machine)
 }
 
-/// The key, the zone, and as many labels as there is room for. Azure gives the disk those of the machine.
+/// Returns tags for the key, the zone, and as many labels as fit. Azure copies them to the disk.
 fn tags(wanted: &Wanted) -> BTreeMap<String, String> {
     let own = wanted.key.tags().map(|(name, value)| (name.to_owned(), value));
     let zone = (ZONE.to_owned(), wanted.zone.clone());
     let labels = wanted.labels.iter().take(TAGS_MAX - own.len() - 1);
-    // Names of tags have no slash.
+    // Tag names cannot contain a slash.
     let labels = labels.map(|(key, value)| (key.replace('/', ":"), value.clone()));
     labels.chain(own).chain([zone]).collect()
 }
 
-/// An image of the marketplace has four names, any other an id.
+/// Builds an image reference: `publisher:offer:sku:version` for the marketplace, else an id.
 fn image(called: &str) -> Value {
     if let [publisher, offer, sku, version] = called.split(':').collect::<Vec<_>>()[..] {
         return json!({ "publisher": publisher, "offer": offer, "sku": sku, "version": version });
@@ -121,9 +120,11 @@ fn image(called: &str) -> Value {
     json!({ field: called })
 }
 
-/// Azure makes no Linux machine without a password or an SSH key. Who wants to log in puts keys into the user data; the
-/// private half of this one is kept by nobody. It follows from the service principal's secret, with which one can do
-/// everything to the machine anyway, so that a second request is the same.
+/// Generates a placeholder SSH key, since Azure requires a password or a key for Linux. The private half is discarded;
+/// users put their own keys in the user data.
+///
+/// The key derives from the service principal's secret, so that a retry is identical. That secret gives full control of
+/// the machine anyway.
 fn unused_key(secret: &str, key: &Key) -> Result<String, DriverError> {
     const KIND: &str = "ssh-ed25519";
     let seed = hmac::Key::new(hmac::HMAC_SHA256, secret.as_bytes());

@@ -1,4 +1,4 @@
-//! A session with Azure: the token of a service principal, and requests to the Resource Manager with it.
+//! Authenticated requests to Azure's Resource Manager.
 
 use std::{sync::Arc, time::Duration};
 
@@ -16,7 +16,7 @@ use crate::{
 };
 
 const PUBLIC: &str = "https://management.azure.com";
-/// Where the retail prices are.
+/// The host of the retail price list.
 const PRICES: &str = "https://prices.azure.com";
 /// The most pages that a list may have.
 const PAGES_MAX: usize = 1_000;
@@ -29,34 +29,34 @@ pub(super) struct Call {
     /// With its query.
     pub(super) path: String,
     pub(super) body: Option<Value>,
-    /// If it changes something, since when that is wanted.
+    /// For a change, when the driver began it. Its deadline counts from then.
     pub(super) changes: Option<Instant>,
-    /// The header that says on what condition it is to be done: if there is nothing of the name yet, or nothing has changed.
+    /// A precondition header: `if-none-match` or `if-match`.
     pub(super) condition: Option<(&'static str, String)>,
 }
 
 impl Call {
-    /// Something that is only read.
+    /// Builds a read.
     pub(super) fn get(name: &'static str, path: String) -> Call {
         Call { name, method: Method::GET, path, body: None, changes: None, condition: None }
     }
 
-    /// Something that is changed from now on.
+    /// Builds a change that begins now.
     pub(super) fn change(name: &'static str, method: Method, path: String) -> Call {
         Call { changes: Some(Instant::now()), method, ..Call::get(name, path) }
     }
 }
 
-/// A session, renewed when it has to be.
+/// A client that renews its token as needed.
 pub(super) struct Session {
     http: Http,
     credentials: Credentials,
-    /// Where the Resource Manager is.
+    /// The Resource Manager's URL.
     base: String,
     login: Login<Token>,
 }
 
-/// What requests are made with.
+/// An access token and its subscription.
 pub(super) struct Token {
     bearer: Secret,
     /// The subscription's id.
@@ -94,7 +94,7 @@ impl Session {
         answer::accepted(answer, call.changes.is_some())
     }
 
-    /// Asks for one thing.
+    /// Gets and parses one resource.
     pub(super) async fn get<T: DeserializeOwned>(
         &self,
         name: &'static str,
@@ -103,7 +103,7 @@ impl Session {
         answer::parse(&self.ask(&Call::get(name, path)).await?)
     }
 
-    /// Asks for all pages of a list.
+    /// Fetches all pages of a list.
     pub(super) async fn list<T: DeserializeOwned>(
         &self,
         name: &'static str,
@@ -119,15 +119,14 @@ impl Session {
         Err(DriverError::new(ErrorKind::Protocol, format!("the answers to {name} do not end")))
     }
 
-    /// What anybody may read who has its URL: that has a signature.
+    /// Gets a signed URL, without a token.
     pub(super) async fn read_signed(&self, url: String) -> Result<Answer, DriverError> {
         let (call, method) = ("get-blob", Method::GET);
         let (headers, body) = (Vec::new(), Vec::new());
         self.http.send(Request { call, method, url, headers, body, changes: false }).await
     }
 
-    /// Writes a part of a disk, at the URL with a signature that Azure has given for it. The storage service goes by the version
-    /// of its API that the signature names.
+    /// Writes part of a disk to its signed URL. The storage service uses the API version named in the signature.
     pub(super) async fn write_signed(
         &self,
         url: &Secret,
@@ -149,12 +148,12 @@ impl Session {
                 let why = "Azure takes no more of the disk: another upload of it has begun, or this one took too long";
                 Err(DriverError::new(ErrorKind::Conflict, why))
             }
-            // The storage service answers in XML.
+            // The storage service's errors are XML, and are not parsed.
             _ => Err(answer.refusal(true, &[], "", "the disk cannot be written")),
         }
     }
 
-    /// Reads the public list of prices, which is at an address of its own. Another endpoint than Azure's has it too.
+    /// Reads the public price list from its own host, or from the endpoint if that is not Azure's.
     pub(super) async fn read_prices(&self, path: &str) -> Result<Answer, DriverError> {
         let base = if self.base == PUBLIC { PRICES } else { self.base.as_str() };
         let (call, method, url) = ("list-prices", Method::GET, format!("{base}{path}"));
@@ -206,7 +205,8 @@ impl Session {
     }
 }
 
-/// Path and query of a link. Azure writes its own host there, with a port, and a token goes only where the endpoint is.
+/// Returns a link's path and query. Its host and port are dropped, so that the token goes only to the configured
+/// endpoint.
 pub(super) fn path_of(link: &str) -> Result<String, DriverError> {
     let url = Url::parse(link).map_err(|_| {
         DriverError::new(ErrorKind::Protocol, "the cloud has sent a link that is no URL")

@@ -1,9 +1,9 @@
-//! A machine type of Azure as an offer.
+//! Converts Azure's machine types to offers.
 
 use domain::region::Offer;
 use serde::Deserialize;
 
-/// What Azure says of something that can be rented.
+/// A resource SKU, as Azure lists it.
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub(super) struct Sku {
@@ -28,7 +28,7 @@ struct Restriction {
 }
 
 impl Sku {
-    /// The machine type as an offer, unless the subscription cannot have it, or only some images boot there.
+    /// Returns the offer, unless the subscription cannot use the type or it lacks one of the two Hyper-V generations.
     pub(super) fn offer(
         &self,
         price_micros_per_hour: u64,
@@ -62,7 +62,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_size_is_an_offer_if_everybody_can_have_it() {
+    fn size_is_offered_if_unrestricted_and_both_generations_boot() {
         let check = |name: &str, generations: &str, closed: &str, expected: bool| {
             let capability = |name: &str, value: &str| json!({ "name": name, "value": value });
             let sku: Sku = serde_json::from_value(json!({

@@ -1,5 +1,4 @@
-//! What spot machines cost at Azure. It changes all the time, so it is read from Azure's public list and not from the one that
-//! ships with the program.
+//! Azure spot machines. Their prices change constantly, so they come from Azure's public list, not the built-in one.
 
 use std::collections::BTreeMap;
 
@@ -10,7 +9,7 @@ use serde_json::{Number, Value};
 use super::{answer, session::Session};
 use crate::price_list::millionths;
 
-/// Pages of a thousand prices. A region has one or two.
+/// A page has 1,000 prices, and a region one or two pages.
 const PAGES_MAX: usize = 20;
 
 #[derive(Deserialize)]
@@ -69,8 +68,8 @@ pub(super) async fn prices(
     Err(DriverError::new(ErrorKind::Protocol, "the list of Azure's prices does not end"))
 }
 
-/// What makes the request for a machine one for a spot machine. Azure takes such a one back by deallocating it: what is left
-/// says so, and is deleted as a machine that no VM needs.
+/// Turns a request into one for a spot machine. On preemption Azure deallocates the machine, so the driver can see that
+/// and delete it as an orphan.
 pub(super) fn order(properties: &mut Value, max_micros: u64) {
     // Azure takes five decimals.
     let (dollars, rest) = (max_micros / 1_000_000, max_micros % 1_000_000 / 10);
@@ -89,7 +88,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_hours_with_linux_count() {
+    fn only_hourly_linux_prices_are_used() {
         let check = |product: &str, unit: &str, price: Value, expected: Option<u64>| {
             let row = json!({
                 "armSkuName": "Standard_D2as_v5", "productName": product, "skuName": "D2as v5 Spot",
@@ -107,7 +106,7 @@ mod tests {
     }
 
     #[test]
-    fn the_highest_price_is_told_in_dollars() {
+    fn maximum_price_is_sent_in_dollars() {
         for (micros, expected) in [(1_050_000, json!(1.05)), (98_769, json!(0.09876))] {
             let mut properties = json!({});
             order(&mut properties, micros);

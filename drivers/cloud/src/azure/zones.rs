@@ -20,7 +20,7 @@ struct Mapping {
 }
 
 impl Azure {
-    /// The zones in their order; the region itself if it has none.
+    /// Lists the zones, sorted; the region itself if it has none.
     pub(super) async fn zones(&self) -> Result<Vec<String>, DriverError> {
         let subscription = self.subscription().await?;
         let path = format!("{subscription}/locations?api-version={SUBSCRIPTIONS}");
@@ -40,7 +40,7 @@ impl Azure {
         Ok(zones)
     }
 
-    /// The zone where machines are listed that Azure has put into none, as it does unless people ask for one.
+    /// Returns the zone under which machines without a zone are listed. Azure assigns none unless asked to.
     pub(super) async fn first_zone(&self) -> Result<&str, DriverError> {
         let zones = self.known_zones.get_or_try_init(|| self.zones()).await?;
         Ok(zones.first().map_or("", String::as_str))

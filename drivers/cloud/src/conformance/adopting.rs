@@ -1,4 +1,4 @@
-//! A machine that was there before becomes a VM's as it is, and nobody else's.
+//! Checks that an existing machine is adopted unchanged, and by only one cluster.
 
 use std::{collections::BTreeSet, sync::Arc};
 
@@ -13,7 +13,8 @@ fn told(error: DriverError) -> String {
     error.to_string()
 }
 
-/// Adopts the machine of that name, and ends it. Where there is none the driver refuses, unless it could adopt one.
+/// Adopts and deletes the foreign machine of the terms. Without one, checks that the driver refuses adoption exactly if
+/// it lacks the capability.
 pub(super) async fn adopted(zone: &Zone<'_>) -> Result<(), String> {
     let driver = &zone.driver;
     let lacks = driver.lacks().await.map_err(told)?.contains(&Capability::Adopt);
@@ -31,7 +32,7 @@ pub(super) async fn adopted(zone: &Zone<'_>) -> Result<(), String> {
     let before = zone.billed().await.map_err(told)?;
     let order = taking_over(zone, &found, Fence::new(1, 1));
     driver.prepare(&order).await.map_err(told)?;
-    // Another node does it again, after the first has died.
+    // A second node repeats the call, as after a crash of the first.
     let other = zone.another_node();
     other.prepare(&Order { lease: Fence::new(1, 2), ..order.clone() }).await.map_err(told)?;
     let seen = other.observe(order.vm).await.map_err(told)?.observed;
@@ -69,7 +70,7 @@ fn taking_over(zone: &Zone<'_>, found: &Adoptable, fence: Fence) -> Order {
     Order { vm: found.vm, spec: Arc::new(found.spec.clone()), rental, disks, ..order }
 }
 
-/// Another cluster does not get it, whether it looks first or has looked before.
+/// Checks that another cluster cannot adopt the machine, even if it examined it before it was tagged.
 async fn refused(zone: &Zone<'_>, called: &str, found: &Adoptable) -> Result<(), String> {
     let cluster = zone.cluster.to_string();
     let theirs = zone.another_cluster();

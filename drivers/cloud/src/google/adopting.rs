@@ -1,4 +1,4 @@
-//! Machines that were in the project before: they stay as they are, and get the labels of a machine of ours.
+//! Adoption of existing Compute Engine instances. Only their labels change.
 
 use std::collections::BTreeMap;
 
@@ -13,7 +13,7 @@ use super::{
 };
 use crate::{Adopting, Examined, Key};
 
-/// What is read of such a machine.
+/// The fields that adoption reads.
 pub(super) const FIELDS: &str = "labels,labelFingerprint,deletionProtection,\
     scheduling(preemptible,provisioningModel),disks(source,boot,autoDelete,diskSizeGb)";
 
@@ -22,7 +22,7 @@ pub(super) const FIELDS: &str = "labels,labelFingerprint,deletionProtection,\
 struct Details {
     #[serde(default)]
     labels: BTreeMap<String, String>,
-    /// Who sends it back changes just these labels.
+    /// Sent back with new labels, to make the write conditional.
     label_fingerprint: String,
     #[serde(default)]
     deletion_protection: bool,
@@ -40,7 +40,7 @@ struct Attached {
     boot: bool,
     #[serde(default)]
     auto_delete: bool,
-    /// GiB, as a text.
+    /// GiB, as a string.
     #[serde(default)]
     disk_size_gb: String,
 }
@@ -70,13 +70,13 @@ impl Details {
         Examined { disk_mib: gib.saturating_mul(1024), protected, lost, obstacles: Vec::new() }
     }
 
-    /// All labels that the machine is to have with this key; none if it has them.
+    /// Returns the machine's labels with the key added; none if it has the key already.
     fn marked(&self, id: &str, key: &Key) -> Result<Option<BTreeMap<String, String>>, DriverError> {
         let name = last(id);
         if !key.may_mark(name, key_of(&self.labels, name))? {
             return Ok(None);
         }
-        // Those that a copy has of its origin are replaced.
+        // Replaces the key that a copy has inherited.
         let own = key.tags().map(|(name, value)| (name.to_owned(), value));
         Ok(Some(self.labels.clone().into_iter().chain(own).collect()))
     }
@@ -88,7 +88,7 @@ impl Adopting for Google {
         Ok(self.session.ask::<Details>(&request::details(id)).await?.examined())
     }
 
-    /// Google refuses the new labels if others were set since these were read.
+    /// Writes conditionally on the labels' fingerprint.
     async fn mark(&self, id: &str, key: &Key) -> Result<(), DriverError> {
         let details: Details = self.session.ask(&request::details(id)).await?;
         let Some(labels) = details.marked(id, key)? else { return Ok(()) };
@@ -112,7 +112,7 @@ mod tests {
     const ID: &str = "zones/europe-west3-a/instances/legacy";
 
     #[test]
-    fn what_matters_to_the_vm_is_told() {
+    fn examination_reports_disk_size_protection_and_lost_features() {
         for (goes, protected, model, lost) in [
             (true, false, "STANDARD", 0),
             (false, false, "STANDARD", 1),
@@ -142,7 +142,7 @@ mod tests {
         let (rented, adopted) = (VmId::from_untyped_uuid(Uuid::from_u128(2)), adopt(ID));
         let (origin, own) = (key(rented, 7), key(adopted, 8));
         let its_machine = format!("zones/europe-west3-a/instances/web{}", origin.suffix());
-        // What it has, what it is called, and whether it is marked; none when it is refused.
+        // The existing key, the machine's id, and whether it gets new labels (none: refused).
         for (has, id, expected) in [
             (None, ID, Some(true)),
             (Some(origin), ID, Some(true)),

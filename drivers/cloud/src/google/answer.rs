@@ -1,4 +1,4 @@
-//! Google's answers, as far as they are read. Others of their fields are not asked for.
+//! The parts of Google's responses that the driver reads. Other fields are not requested.
 
 use std::{collections::BTreeMap, net::IpAddr};
 
@@ -7,7 +7,7 @@ use serde::Deserialize;
 
 use crate::{Key, Machine, State, adopting::is_adopted};
 
-/// What is asked for of an instance. All of one would be up to 512 KiB, with its user data.
+/// The requested fields of an instance. A whole one has up to 512 KiB, with its user data.
 pub(super) const INSTANCE: &str = "name,zone,machineType,status,labels,\
     scheduling(preemptible,provisioningModel),\
     networkInterfaces(networkIP,accessConfigs/natIP,ipv6Address,ipv6AccessConfigs/externalIpv6)";
@@ -32,7 +32,7 @@ pub(super) struct Everywhere {
     unreachables: Vec<String>,
 }
 
-/// What a zone has.
+/// One zone's part of an aggregated list.
 #[derive(Deserialize)]
 pub(super) struct Scope {
     #[serde(default)]
@@ -50,7 +50,7 @@ struct Warning {
 }
 
 impl Everywhere {
-    /// What the zones of a region have; or the zone of which Google says that it could not be asked.
+    /// Returns the scopes of a region's zones, or as the error a zone that Google could not reach.
     pub fn of(self, region: &str) -> Result<impl Iterator<Item = Scope>, String> {
         let is_there = |path: &str| region_of(last(path)) == Some(region);
         if let Some(zone) = self.unreachables.into_iter().find(|zone| is_there(zone)) {
@@ -65,7 +65,7 @@ impl Everywhere {
     }
 }
 
-/// The last part of a URL: the name of what it leads to.
+/// Returns the last segment of a URL, which is the resource's name.
 pub(super) fn last(url: &str) -> &str {
     url.rsplit('/').next().unwrap_or_default()
 }
@@ -118,7 +118,7 @@ impl MachineType {
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub(super) struct Image {
-    /// GiB, as a text.
+    /// GiB, as a string.
     pub disk_size_gb: String,
 }
 
@@ -126,7 +126,7 @@ pub(super) struct Image {
 pub(super) struct Disk {
     pub name: String,
     zone: String,
-    /// The machines that have it.
+    /// The machines to which it is attached.
     #[serde(default)]
     users: Vec<String>,
     #[serde(default)]
@@ -134,20 +134,20 @@ pub(super) struct Disk {
 }
 
 impl Disk {
-    /// Its path in the project, if it was made for a key and no machine has it.
+    /// Returns its path in the project, if it was created for this key and is not attached.
     pub fn left_of(&self, key: &Key) -> Option<String> {
         let is_left = key_of(&self.labels, &self.name) == Some(*key) && self.users.is_empty();
         is_left.then(|| format!("zones/{}/disks/{}", last(&self.zone), self.name))
     }
 }
 
-/// The key in labels, if what has them was rented under it: "Create similar" copies them.
+/// Returns the key in a resource's labels, unless the resource is a copy: "Create similar" copies labels.
 pub(super) fn key_of(labels: &BTreeMap<String, String>, name: &str) -> Option<Key> {
     Key::read(|label| labels.get(label).map(String::as_str))?
         .unless_copied(|key| name.ends_with(&key.suffix()))
 }
 
-/// That a spot machine was taken back.
+/// The operation that records a spot machine's preemption.
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub(super) struct Preemption {
@@ -161,17 +161,17 @@ impl Preemption {
     }
 }
 
-/// On what terms a machine runs.
+/// An instance's provisioning model.
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 pub(super) struct Scheduling {
-    /// So it is with older ones that are much the same.
+    /// Set for legacy preemptible machines, which behave like spot ones.
     preemptible: bool,
     provisioning_model: String,
 }
 
 impl Scheduling {
-    /// Whether Google can take the machine back.
+    /// Whether Google can preempt the machine.
     pub fn is_spot(&self) -> bool {
         self.preemptible || self.provisioning_model == "SPOT"
     }
@@ -212,7 +212,7 @@ struct Access {
 }
 
 impl From<Instance> for Machine {
-    /// A spot machine that has stopped counts as taken back. Whether it was, only an operation says.
+    /// Marks every stopped spot machine as preempted. The caller must confirm that from the operations.
     fn from(of: Instance) -> Machine {
         let state = match of.status.as_str() {
             "RUNNING" => State::Running,
@@ -228,7 +228,7 @@ impl From<Instance> for Machine {
         let addresses: Vec<IpAddr> = addresses.filter_map(|it| it.parse().ok()).collect();
         let zone = last(&of.zone);
         let key = key_of(&of.labels, &of.name);
-        // One that was adopted has a person's data, and can be started again.
+        // An adopted machine has a user's data, and can be started again.
         let is_rented = key.is_some_and(|key| !is_adopted(key.vm));
         Machine {
             id: instance_path(zone, &of.name),
@@ -246,12 +246,12 @@ impl From<Instance> for Machine {
     }
 }
 
-/// Where a machine is in the project. This is its id: its name is free for others in other zones.
+/// Returns a machine's path in the project. It serves as the id, since names are unique only within a zone.
 pub(super) fn instance_path(zone: &str, name: &str) -> String {
     format!("zones/{zone}/instances/{name}")
 }
 
-/// What became of a request that changes something.
+/// The status of an asynchronous change.
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub(super) struct Operation {
@@ -276,7 +276,7 @@ pub(super) struct Said {
 }
 
 impl Operation {
-    /// Where it is in the project.
+    /// Returns its path in the project.
     pub fn path(&self) -> String {
         format!("zones/{}/operations/{}", last(&self.zone), self.name)
     }
@@ -285,7 +285,7 @@ impl Operation {
         self.status == "DONE"
     }
 
-    /// Why it has failed, with the status that a refused request would have had.
+    /// Returns its error, with the equivalent HTTP status.
     pub fn failure(self) -> Option<(u16, Said)> {
         let errors = self.error?.errors;
         Some((
@@ -299,7 +299,7 @@ impl Operation {
     }
 }
 
-/// A request that was refused.
+/// An error response.
 #[derive(Default, Deserialize)]
 #[serde(default)]
 pub(super) struct Refusal {

@@ -1,4 +1,4 @@
-//! Credentials from the JSON key of a service account, as Google's console hands it out.
+//! Parses a service account's JSON key, as downloaded from Google's console.
 
 use serde_json::{Map, Value};
 
@@ -59,7 +59,7 @@ mod tests {
 
     use super::*;
 
-    /// Reads the key of the tests with other values in some fields; `null` takes a field away.
+    /// Parses the test key with some fields overridden; `null` removes a field.
     #[track_caller]
     fn check(changes: Value, expected: Result<&str, &str>) {
         let mut file: Map<String, Value> =

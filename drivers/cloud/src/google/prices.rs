@@ -1,11 +1,11 @@
-//! What machines cost, from the list that ships with the program: Google's own tells prices of parts, and what a machine is
-//! made of only to people.
+//! Built-in on-demand prices. Google's API prices only components, and has no machine-readable list of each type's
+//! components.
 
 use crate::price_list::Prices;
 
 const LIST: &str = include_str!("prices.txt");
 
-/// The prices of a region; none when the list does not have it.
+/// Returns a region's prices; none if the list lacks the region.
 pub(super) fn of(region: &str) -> Option<Prices> {
     Prices::find(LIST, region)
 }

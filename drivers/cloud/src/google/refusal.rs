@@ -1,4 +1,4 @@
-//! What it means when Google refuses: at once, or in an operation that had begun.
+//! Classifies Google's errors, from responses and from failed operations.
 
 use drivers::{DriverError, ErrorKind};
 use http::HeaderMap;
@@ -9,9 +9,10 @@ use super::{
 };
 use crate::http::Answer;
 
-/// Codes whose status says something else. Operations have those in capitals. `rateLimitExceeded` the HTTP layer knows.
+/// Codes whose HTTP status would be misleading. Those in capitals come from operations. The HTTP layer handles
+/// `rateLimitExceeded`.
 const CODES: [(&str, ErrorKind); 15] = [
-    // The zone has no such machine, now or ever: another zone or type may do.
+    // The zone lacks this type, temporarily or permanently. Another zone or type may work.
     ("IP_SPACE_EXHAUSTED", ErrorKind::Capacity),
     ("IP_SPACE_EXHAUSTED_WITH_DETAILS", ErrorKind::Capacity),
     ("RESOURCE_POOL_EXHAUSTED", ErrorKind::Capacity),
@@ -30,7 +31,7 @@ const CODES: [(&str, ErrorKind); 15] = [
     ("resourceNotReady", ErrorKind::Conflict),
 ];
 
-/// The meaning of a response to `call` that is no success.
+/// Converts an error response to `call` into a driver error.
 pub(super) fn refused(call: &Call, answer: &Answer) -> DriverError {
     let Refusal { error } = serde_json::from_slice(&answer.body).unwrap_or_default();
     let code = error.errors.into_iter().next().unwrap_or_default().code;
@@ -40,7 +41,7 @@ pub(super) fn refused(call: &Call, answer: &Answer) -> DriverError {
         // The request has no condition that could fail: an organization policy forbids it.
         return DriverError::new(ErrorKind::Permanent, error.message);
     }
-    // A refused token says nothing about the image, and may pass.
+    // A refused token says nothing about the image, and may be temporary.
     let is_forbidden = answer.status == 403 && error.kind == ErrorKind::Auth;
     if call.name.starts_with("images.") && (is_forbidden || error.kind == ErrorKind::NotFound) {
         let message = format!("{}; map the image to one that the project may use", error.message);
@@ -49,7 +50,7 @@ pub(super) fn refused(call: &Call, answer: &Answer) -> DriverError {
     error
 }
 
-/// The meaning of an operation that has failed. It is certain that it did.
+/// Converts a failed operation's error into a driver error. It is never `Ambiguous`.
 pub(super) fn failed((status, said): (u16, Said)) -> DriverError {
     let answer = Answer { status, headers: HeaderMap::new(), body: Vec::new() };
     let error = explain(false, &answer, &said);
@@ -66,8 +67,8 @@ fn explain(changes: bool, answer: &Answer, Said { code, message }: &Said) -> Dri
         return DriverError::new(ErrorKind::Capacity, message.clone());
     }
     let error = answer.refusal(changes, &CODES, code, message);
-    // Google names the right that is missing. The credentials are good, and other VMs need other rights: the provider stays
-    // open.
+    // A permission is missing. That is not `Auth`, which disables the provider: the credentials are valid, and other
+    // VMs may not need it.
     if changes && answer.status == 403 && error.kind == ErrorKind::Auth {
         return DriverError::new(ErrorKind::Permanent, error.message);
     }
@@ -105,7 +106,7 @@ mod tests {
     }
 
     #[test]
-    fn tells_what_a_refusal_means() {
+    fn refusals_map_to_error_kinds() {
         let right = ("forbidden", "Required 'compute.instances.create' permission for 'x'");
         check(true, 403, right, ErrorKind::Permanent);
         check(false, 403, right, ErrorKind::Auth);
@@ -136,9 +137,9 @@ mod tests {
         }
     }
 
-    /// A proxy says that while it lacks a route.
+    /// A proxy without a route also returns 404.
     #[test]
-    fn only_google_itself_knows_that_something_is_gone() {
+    fn a_404_without_a_google_error_is_not_treated_as_missing() {
         for body in ["", "404 page not found\n", "{}", r#"{"error": "no route"}"#] {
             let answer = Answer { status: 404, headers: HeaderMap::new(), body: body.into() };
             assert_eq!(refused(&call(false), &answer).kind, ErrorKind::Transient, "{body}");
@@ -146,13 +147,13 @@ mod tests {
     }
 
     #[test]
-    fn tells_what_a_failed_operation_means() {
+    fn failed_operations_map_to_error_kinds() {
         for (status, code, expected) in [
             (503, "ZONE_RESOURCE_POOL_EXHAUSTED_WITH_DETAILS", ErrorKind::Capacity),
             (403, "QUOTA_EXCEEDED", ErrorKind::Quota),
             (403, "PERMISSIONS_ERROR", ErrorKind::Permanent),
             (400, "INVALID_USAGE", ErrorKind::Permanent),
-            // It certainly failed, so it may be asked for again.
+            // It certainly failed, so a retry is safe.
             (500, "INTERNAL_ERROR", ErrorKind::Transient),
         ] {
             let said = Said { code: code.to_owned(), message: "why".to_owned() };

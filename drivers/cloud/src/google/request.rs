@@ -11,24 +11,24 @@ use uuid::{Builder, Uuid};
 use super::{adopting::FIELDS, answer::INSTANCE};
 use crate::{Key, Wanted};
 
-/// Labels that a machine can have; three are our own.
+/// Google's limit on labels per machine. The driver uses three.
 const LABELS_MAX: usize = 64;
 /// The longest key or value of a label.
 const LABEL_BYTES_MAX: usize = 63;
-/// What Google calls machines that it may take back.
+/// The provisioning model of spot machines.
 const SPOT: &str = "SPOT";
 
 /// A request.
 #[derive(Clone)]
 pub(super) struct Call {
-    /// Its name in logs and metrics: the vendor's own.
+    /// Google's name for the method, for logs and metrics.
     pub name: &'static str,
     pub method: Method,
-    /// In the project; or with `projects/` in another one.
+    /// Relative to the project, unless it begins with `projects/`.
     pub path: String,
     pub query: Vec<(&'static str, String)>,
     pub body: Option<Value>,
-    /// If it changes something, since when that is wanted.
+    /// For a change, when the driver began it. Its deadline counts from then.
     pub changes: Option<Instant>,
 }
 
@@ -47,7 +47,7 @@ impl Call {
         self
     }
 
-    /// Whether it applies only to the labels that were read before.
+    /// Whether the request is conditional on a label fingerprint.
     pub fn is_conditional(&self) -> bool {
         self.body.as_ref().is_some_and(|body| body.get("labelFingerprint").is_some())
     }
@@ -72,7 +72,7 @@ pub(super) fn instance(id: &str) -> Call {
     Call::get("instances.get", id).with("fields", INSTANCE)
 }
 
-/// What matters of a machine that is to be adopted.
+/// Gets the fields that adoption needs.
 pub(super) fn details(id: &str) -> Call {
     Call::get("instances.get", id).with("fields", FIELDS)
 }
@@ -83,7 +83,7 @@ pub(super) fn set_labels(id: &str, labels: &BTreeMap<String, String>, fingerprin
     Call { body: Some(json!({ "labels": labels, "labelFingerprint": fingerprint })), ..call }
 }
 
-/// The disks that were made for a key.
+/// Lists the disks that were created for a key.
 pub(super) fn disks(key: &Key) -> Call {
     let fields =
         "items/*/disks(name,zone,users,labels),items/*/warning/code,unreachables,nextPageToken";
@@ -93,7 +93,7 @@ pub(super) fn disks(key: &Key) -> Call {
         .with("fields", fields)
 }
 
-/// The spot machines that Google has taken back lately.
+/// Lists recent preemptions.
 pub(super) fn preemptions() -> Call {
     let fields = "items/*/operations/targetLink,items/*/warning/code,unreachables,nextPageToken";
     Call::get("globalOperations.aggregatedList", "aggregated/operations")
@@ -101,7 +101,7 @@ pub(super) fn preemptions() -> Call {
         .with("fields", fields)
 }
 
-/// What spot machines of a type have cost in a region for a year. It changes nothing, though it is a POST.
+/// Gets a year of a type's spot prices in a region. It is a POST, but changes nothing.
 pub(super) fn spot_prices(region: &str, machine: &str) -> Call {
     let scheduling = json!({ "provisioningModel": SPOT });
     let of = json!({ "machineType": machine, "scheduling": scheduling });
@@ -116,8 +116,8 @@ pub(super) fn delete_disk(path: &str) -> Call {
     Call::change("disks.delete", Method::DELETE, path)
 }
 
-/// An image by its URL, or the part of it that begins with `projects/`, or its name in the own project. A family stands for
-/// the newest of its images.
+/// Gets an image by its URL, its path from `projects/` on, or its name in this project. A family resolves to its newest
+/// image.
 pub(super) fn image(id: &str) -> Result<Call, DriverError> {
     let path = id.find("projects/").map_or(id, |at| &id[at..]);
     let path = match path.strip_prefix("global/images/").unwrap_or(path) {
@@ -137,7 +137,7 @@ pub(super) fn image(id: &str) -> Result<Call, DriverError> {
     Ok(Call::get("images.get", path).with("fields", "diskSizeGb"))
 }
 
-/// What the machine is called: Google wants a letter at the beginning.
+/// Returns the machine's name. Google requires a letter at the start.
 pub(super) fn name(wanted: &Wanted) -> String {
     if wanted.name.starts_with(|c: char| c.is_ascii_lowercase()) {
         return wanted.machine_name();
@@ -145,7 +145,7 @@ pub(super) fn name(wanted: &Wanted) -> String {
     Wanted { name: format!("vm-{}", wanted.name), ..wanted.clone() }.machine_name()
 }
 
-/// Rents a machine. Its disk and its address end with it.
+/// Rents a machine. Its disk and address are deleted with it.
 pub(super) fn insert(wanted: &Wanted, image: &Call, disk_gib: u32, since: Instant) -> Call {
     let Wanted { zone, machine, .. } = wanted;
     let labels = labels(wanted);
@@ -176,7 +176,7 @@ pub(super) fn insert(wanted: &Wanted, image: &Call, disk_gib: u32, since: Instan
         }],
     });
     if wanted.spot_max.is_some() {
-        // One that is deleted when it is taken back could not be told from one that a person has deleted.
+        // Stop on preemption: a deleted machine would look the same as one that a user deleted.
         body["scheduling"] =
             json!({ "provisioningModel": SPOT, "instanceTerminationAction": "STOP" });
     }
@@ -189,13 +189,13 @@ pub(super) fn insert(wanted: &Wanted, image: &Call, disk_gib: u32, since: Instan
     }
 }
 
-/// Google takes a UUID, and with the same one it makes no second machine.
+/// Derives the request id from the key. Google deduplicates requests by this UUID.
 fn request_id(key: &Key) -> Uuid {
     let digits: Uuid = key.to_string().parse().unwrap_or_default();
     Builder::from_random_bytes(digits.into_bytes()).into_uuid()
 }
 
-/// The VM's labels as far as there is room, in the letters that Google permits, and what tells that the machine is ours.
+/// Returns the key's labels, and as many of the VM's labels as fit, in Google's character set.
 fn labels(wanted: &Wanted) -> BTreeMap<String, String> {
     let permitted = |text: &str| -> String {
         let is_fine = |c: &char| c.is_ascii_lowercase() || c.is_ascii_digit() || *c == '-';
@@ -213,7 +213,7 @@ pub(super) fn delete(id: &str) -> Call {
     Call::change("instances.delete", Method::DELETE, id).with("noGracefulShutdown", true)
 }
 
-/// There is no way to cut a machine's power: Google asks the guest first, always.
+/// Google cannot cut a machine's power: it always signals the guest first.
 pub(super) fn stop(id: &str, force: bool) -> Call {
     let call = Call::change("instances.stop", Method::POST, format!("{id}/stop"));
     if force { call.with("noGracefulShutdown", true) } else { call }

@@ -1,4 +1,4 @@
-//! Requests to Compute Engine, with a token that is renewed in time, and what becomes of them.
+//! Authenticated requests to Compute Engine, and polling of their operations.
 
 use std::time::Duration;
 
@@ -27,10 +27,10 @@ const PAGES_MAX: usize = 1000;
 const CHANGE_DELAY_MAX: Duration = Duration::from_secs(3);
 /// How long to wait for the end of an operation. The whole change may take 45 s.
 const PATIENCE: Duration = Duration::from_secs(30);
-/// Between two looks at an operation: at first, and at most.
+/// Initial and maximum interval for polling an operation.
 const PAUSE: (Duration, Duration) = (Duration::from_millis(250), Duration::from_secs(2));
 
-/// A project, as one region of it is used.
+/// The client for one region of a project.
 pub(super) struct Session {
     http: Http,
     credentials: Credentials,
@@ -59,7 +59,7 @@ impl Session {
         self.credentials.field(PROJECT)
     }
 
-    /// Sends a request, and reads what is answered. A refusal is an error.
+    /// Sends a request and parses the response. A refusal is an error.
     pub(super) async fn ask<T: DeserializeOwned>(&self, call: &Call) -> Result<T, DriverError> {
         let deadline = call.changes.map(|since| since + CHANGE_DELAY_MAX);
         let log_in = || token::issue(&self.http, &self.credentials);
@@ -102,7 +102,7 @@ impl Session {
         })
     }
 
-    /// Gives each page of a list to `take`, which returns what names the next one.
+    /// Passes each page of a list to `take`, which returns the next page's token.
     pub(super) async fn pages<T: DeserializeOwned>(
         &self,
         call: &Call,
@@ -117,13 +117,13 @@ impl Session {
         Err(DriverError::new(ErrorKind::Protocol, message))
     }
 
-    /// Has something changed, and waits until it is. What takes longer goes on.
+    /// Sends a change and waits for its operation. A timeout is no error: the operation continues.
     pub(super) async fn change(&self, call: &Call) -> Result<(), DriverError> {
         let operation = self.ask(call).await?;
         self.finish(operation).await.map(drop)
     }
 
-    /// Waits for the end of an operation, and tells whether it has come to it.
+    /// Waits for an operation. Returns false if it is still running after `PATIENCE`.
     pub(super) async fn finish(&self, mut operation: Operation) -> Result<bool, DriverError> {
         let (until, mut pause) = (Instant::now() + PATIENCE, PAUSE.0);
         while !operation.is_done() {
@@ -132,7 +132,7 @@ impl Session {
             }
             sleep(pause).await;
             pause = (pause * 2).min(PAUSE.1);
-            // It goes on, whether or not we hear of it.
+            // The operation continues even if polling fails.
             if let Ok(seen) = self.ask(&request::operation(&operation.path())).await {
                 operation = seen;
             }

@@ -1,4 +1,4 @@
-//! Spot machines: what they cost, and which of them Google has taken back.
+//! Spot machines: prices, and detection of preemption.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,7 +9,7 @@ use serde::Deserialize;
 use super::{Google, answer::Preemption, request, session::Session};
 use crate::Machine;
 
-/// Prices that are asked for at one time. Google tells one in each answer.
+/// Concurrent price requests. Each returns the price of one type.
 const AT_ONCE: usize = 4;
 
 #[derive(Deserialize)]
@@ -29,7 +29,7 @@ struct Price {
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
 struct Interval {
-    /// Always UTC and written alike, so that the latest is the greatest text.
+    /// Always UTC in one format, so string order is time order.
     start_time: String,
 }
 
@@ -37,7 +37,7 @@ struct Interval {
 #[serde(rename_all = "camelCase")]
 struct Money {
     currency_code: String,
-    /// Whole dollars, as a text.
+    /// Whole dollars, as a string.
     #[serde(default)]
     units: String,
     #[serde(default)]
@@ -45,7 +45,7 @@ struct Money {
 }
 
 impl History {
-    /// The price that counts now, millionths of a US dollar an hour; 0 if there is none.
+    /// Returns the current price, millionths of a US dollar an hour; 0 if there is none.
     fn latest(self) -> u64 {
         let dollars =
             self.price_history.into_iter().filter(|it| it.list_price.currency_code == "USD");
@@ -57,8 +57,8 @@ impl History {
     }
 }
 
-/// The prices of these machine types in a region, millionths of a US dollar an hour; 0 for those that are no spot machines.
-/// What cannot be read is missing: ordinary machines can be rented without it.
+/// Returns the spot prices of these types in a region, millionths of a US dollar an hour; 0 for types without spot
+/// machines. Stops at the first error and omits the rest, since on-demand machines do not need them.
 pub(super) async fn prices(
     session: &Session,
     region: &str,
@@ -93,7 +93,7 @@ async fn price(session: &Session, region: &str, machine: &str) -> Result<u64, Dr
 }
 
 impl Google {
-    /// Corrects which machines were taken back. Google stops such a one, and so does its guest, or a person.
+    /// Clears the preempted flag of machines without a preemption operation. Their guest or a user stopped them.
     pub(super) async fn confirm_taken_back(
         &self,
         machines: &mut [Machine],
@@ -118,7 +118,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_latest_price_counts() {
+    fn latest_dollar_price_is_used() {
         let price = |since: &str, currency: &str, units: Option<&str>, nanos: u32| {
             let mut price = json!({ "currencyCode": currency, "nanos": nanos });
             if let Some(units) = units {

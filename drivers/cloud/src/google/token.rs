@@ -1,4 +1,4 @@
-//! The token that Google gives for a service account's key: for a statement that the key has signed (RFC 7523).
+//! Exchanges a JWT, signed with a service account's key, for an access token (RFC 7523).
 
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
@@ -19,11 +19,11 @@ use crate::{
     http::{Answer, Http, Request},
 };
 
-/// What the token permits, as far as the service account may do it.
+/// The OAuth scope. The service account's roles limit it further.
 const SCOPE: &str = "https://www.googleapis.com/auth/compute";
-/// Whom a statement is for, wherever it is sent.
+/// The JWT's audience, regardless of the token endpoint.
 const AUDIENCE: &str = "https://oauth2.googleapis.com/token";
-/// The longest time for which Google accepts a statement.
+/// The longest JWT lifetime that Google accepts, seconds.
 const STATEMENT_S: u64 = 3600;
 
 #[derive(Deserialize)]
@@ -67,7 +67,7 @@ pub(super) async fn issue(
     Ok((Duration::from_secs(issued.expires_in), Secret::new(issued.access_token)))
 }
 
-/// Google refuses a key that was deleted with 400, as RFC 6749 wants it.
+/// Google refuses a deleted key with 400, as RFC 6749 specifies.
 fn refused(answer: &Answer) -> DriverError {
     let said: Refusal = serde_json::from_slice(&answer.body).unwrap_or_default();
     let codes = [
@@ -78,7 +78,7 @@ fn refused(answer: &Answer) -> DriverError {
     answer.refusal(false, &codes, &said.error, &said.error_description)
 }
 
-/// Says who asks for what, until when, and is signed.
+/// Builds and signs the JWT.
 fn statement(credentials: &Credentials, now: SystemTime) -> Option<String> {
     let now_s = now.duration_since(UNIX_EPOCH).ok()?.as_secs();
     let header = json!({ "alg": "RS256", "typ": "JWT", "kid": credentials.field(KEY_ID) });
@@ -98,7 +98,7 @@ fn statement(credentials: &Credentials, now: SystemTime) -> Option<String> {
     Some(format!("{text}.{}", BASE64_URL_SAFE_NO_PAD.encode(signature)))
 }
 
-/// The key in the text that Google's file has.
+/// Parses the PEM private key from Google's file.
 pub(super) fn key_pair(pem: &str) -> Option<RsaKeyPair> {
     let der = PrivatePkcs8KeyDer::from_pem_slice(pem.as_bytes()).ok()?;
     RsaKeyPair::from_pkcs8(der.secret_pkcs8_der()).ok()
@@ -113,7 +113,7 @@ mod tests {
 
     /// The fields are those that google-auth 2.63.7 sends.
     #[test]
-    fn a_statement_says_who_asks_and_is_signed() {
+    fn jwt_has_the_expected_claims_and_a_valid_signature() {
         let credentials = super::super::read(include_str!("tests/key.json"), "").unwrap();
         let now = UNIX_EPOCH + Duration::from_secs(1_800_000_000);
         let statement = statement(&credentials, now).unwrap();

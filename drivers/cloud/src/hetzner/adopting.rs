@@ -1,4 +1,4 @@
-//! Servers that were in the project before: they stay as they are, and get the labels of a machine of ours.
+//! Adoption of existing Hetzner servers. Only their labels change.
 
 use async_trait::async_trait;
 use drivers::DriverError;
@@ -37,7 +37,7 @@ impl Adopting for Hetzner {
         Ok(examined)
     }
 
-    /// Hetzner takes all labels at once, and compares nothing before.
+    /// Hetzner replaces all labels at once, and has no conditional write.
     async fn mark(&self, id: &str, key: &Key) -> Result<(), DriverError> {
         let server = self.server(id).await?;
         let mut labels = server.labels.clone();

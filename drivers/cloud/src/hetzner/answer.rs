@@ -1,13 +1,13 @@
-//! What the answers of the API mean.
+//! Classifies Hetzner's responses.
 
 use drivers::{DriverError, ErrorKind};
 use serde::{Deserialize, de::DeserializeOwned};
 
 use crate::http::Answer;
 
-/// Codes whose status says something else, or of actions, which have none.
+/// Codes whose HTTP status would be misleading, or that come from an action and have no status.
 const CODES: [(&str, ErrorKind); 12] = [
-    // The location has no such machine at present.
+    // The location is out of this type at present.
     ("resource_unavailable", ErrorKind::Capacity),
     ("placement_error", ErrorKind::Capacity),
     ("resource_limit_exceeded", ErrorKind::Quota),
@@ -15,15 +15,15 @@ const CODES: [(&str, ErrorKind); 12] = [
     ("server_not_stopped", ErrorKind::Conflict),
     ("maintenance", ErrorKind::Transient),
     ("service_error", ErrorKind::Ambiguous),
-    // By a person, or by Hetzner, whose support must be asked.
+    // Protected by a user, or locked by Hetzner, whose support must unlock it.
     ("protected", ErrorKind::Permanent),
     ("resource_locked", ErrorKind::Permanent),
     ("invalid_server_type", ErrorKind::Permanent),
-    // 410, which would say that the machine is gone.
+    // Comes with 410, which would suggest that the machine is missing.
     ("deprecated_api_endpoint", ErrorKind::Permanent),
     ("unsupported_error", ErrorKind::Permanent),
 ];
-/// How Hetzner says that a location never has a machine type. The code is that of any wrong field.
+/// The message for a type that a location never offers. Its code is the generic one for an invalid field.
 const NOT_HERE: &str = "unsupported location for server type";
 
 /// Why something was refused.
@@ -38,7 +38,7 @@ struct Refused {
     error: Refusal,
 }
 
-/// Makes a refusal an error.
+/// Passes a successful response through, and converts any other into an error.
 pub(super) fn accepted(answer: Answer, changes: bool) -> Result<Answer, DriverError> {
     if answer.status < 300 {
         return Ok(answer);
@@ -52,7 +52,7 @@ pub(super) fn accepted(answer: Answer, changes: bool) -> Result<Answer, DriverEr
     Err(error)
 }
 
-/// Why an action has failed that was begun.
+/// Converts a failed action's error into a driver error.
 pub(super) fn failed(error: Option<Refusal>) -> DriverError {
     let Refusal { code, message } = error.unwrap_or_default();
     let known = CODES.iter().find(|(known, _)| *known == code);
@@ -60,7 +60,7 @@ pub(super) fn failed(error: Option<Refusal>) -> DriverError {
     DriverError::new(kind, format!("the cloud has failed with {code}: {message}"))
 }
 
-/// Reads what was asked for.
+/// Parses a JSON response.
 pub(super) fn parse<T: DeserializeOwned>(answer: &Answer, changes: bool) -> Result<T, DriverError> {
     let unclear =
         |error| answer.refusal(changes, &[], "", &format!("what cannot be read ({error})"));
@@ -75,7 +75,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_code_has_its_meaning() {
+    fn error_codes_map_to_error_kinds() {
         for (status, code, expected) in [
             (400, "json_error", ErrorKind::Permanent),
             (401, "unauthorized", ErrorKind::Auth),

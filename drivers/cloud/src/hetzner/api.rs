@@ -1,4 +1,4 @@
-//! Requests to the API: one thing, a whole list, a change, something that a server is to do.
+//! Requests to Hetzner's API: reads, lists, changes and server actions.
 
 use std::time::Duration;
 
@@ -16,12 +16,12 @@ use crate::{
 /// The most pages that a list may have, and the most items that Hetzner puts on one.
 const PAGES_MAX: u32 = 1_000;
 const PER_PAGE: u32 = 50;
-/// Between looks at an action, milliseconds: together less than the time that a change may take. A project has one request
-/// a second.
+/// Intervals for polling an action, ms. Their sum is below the timeout of a change. A project's rate limit is one
+/// request a second.
 const PAUSES_MS: [u64; 6] = [250, 500, 1_000, 2_000, 4_000, 8_000];
 
-/// The way to a project. What Hetzner says of its limit of requests is not read: a project may send one more each second,
-/// and that is how long the HTTP layer waits after a refusal.
+/// The client for a project. It ignores Hetzner's rate limit headers: the limit refills by one request a second, which
+/// is how long the HTTP layer waits after throttling.
 pub(super) struct Api {
     http: Http,
     url: String,
@@ -101,7 +101,7 @@ impl Api {
         answer::parse(&self.ask(name, Method::GET, path, None).await?, false)
     }
 
-    /// All items of a list that pass the filter: further parameters, each after an `&`.
+    /// Fetches all pages of a list. `filter` has further query parameters, each with a leading `&`.
     pub(super) async fn list<T: DeserializeOwned>(
         &self,
         name: &'static str,
@@ -122,7 +122,7 @@ impl Api {
         Err(DriverError::new(ErrorKind::Protocol, message))
     }
 
-    /// Has a server do something, and waits for a while until it has: it takes nothing else until then.
+    /// Runs an action on a server and waits up to 16 s for it, since the server accepts no other action meanwhile.
     pub(super) async fn act(
         &self,
         name: &'static str,
@@ -141,7 +141,7 @@ impl Api {
             }
             match self.get::<Begun>("get-action", &format!("/actions/{}", action.id)).await {
                 Ok(begun) => action = begun.action,
-                // Hetzner has taken the request. Whoever looks at the server sees what becomes of it.
+                // Hetzner has accepted the action. The server's state will show the outcome.
                 Err(_) => return Ok(()),
             }
         }

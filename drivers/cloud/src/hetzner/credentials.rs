@@ -1,4 +1,4 @@
-//! Credentials from what Hetzner hands out: a token, by itself, in a line for shells, or in the file of its CLI.
+//! Parses a Hetzner API token: bare, in a shell assignment, or in the CLI's config file.
 
 use std::collections::BTreeMap;
 
@@ -8,7 +8,7 @@ use crate::{Credentials, Problem, Secret};
 
 /// The token's name in the CLI's file.
 pub(super) const TOKEN: &str = "token";
-/// What to do when there is none.
+/// The advice for a missing token.
 const REMEDY: &str = "create one with the permission Read & Write in the Hetzner Console, under Security, API tokens";
 
 /// `cli.toml` of the CLI `hcloud`.
@@ -24,7 +24,7 @@ struct File {
 #[derive(Deserialize)]
 struct Context {
     name: String,
-    /// The CLI can also have a program print it.
+    /// Empty if the CLI gets it from a command.
     #[serde(default)]
     token: String,
     #[serde(default)]
@@ -52,9 +52,9 @@ pub(crate) fn read(text: &str, profile: &str) -> Result<Credentials, Problem> {
     Ok(Credentials { endpoint, region: None, fields })
 }
 
-/// The context that was asked for, else the active one, else the only one.
+/// Returns token and endpoint of the requested context, else the active one, else the only one.
 fn chosen(text: &str, profile: &str) -> Result<(String, Option<String>), Problem> {
-    // What is wrong would be told with the line, which may have a token.
+    // The parser's message quotes the line, which may hold a token.
     let broken =
         |_| Problem("the file is not valid TOML: copy cli.toml of hcloud again".to_owned());
     let file: File = toml::from_str(text).map_err(broken)?;
@@ -75,7 +75,7 @@ fn chosen(text: &str, profile: &str) -> Result<(String, Option<String>), Problem
     Ok((context.token, context.preferences.endpoint.or(file.preferences.endpoint)))
 }
 
-/// The token alone, or variables as shells set them: `export HCLOUD_TOKEN=…`.
+/// Parses a bare token, or shell assignments such as `export HCLOUD_TOKEN=…`.
 fn plain(text: &str) -> (String, Option<String>) {
     let lines =
         text.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with('#'));
@@ -83,7 +83,7 @@ fn plain(text: &str) -> (String, Option<String>) {
     for line in lines {
         let (name, value) = line.split_once('=').unwrap_or(("HCLOUD_TOKEN", line));
         let value = value.trim().trim_end_matches(';').trim_matches(['"', '\'']).to_owned();
-        // `export NAME`, `set NAME` and `$Env:NAME` are how shells say it.
+        // Strips the shell syntax of `export NAME`, `set NAME` and `$Env:NAME`.
         match name.trim().rsplit([' ', ':']).next() {
             Some("HCLOUD_TOKEN") => token = value,
             Some("HCLOUD_ENDPOINT") => endpoint = Some(value),
@@ -115,7 +115,7 @@ name = "vault"
 token_command = "pass hetzner"
 "#;
 
-    /// What is read, with the secret, or the problem.
+    /// Compares the parsed values, or the error message, with `expected`.
     #[track_caller]
     fn check(text: &str, profile: &str, expected: &str) {
         let told = match read(text, profile) {
@@ -128,7 +128,7 @@ token_command = "pass hetzner"
     }
 
     #[test]
-    fn reads_what_hetzner_hands_out() {
+    fn all_hetzner_credential_formats_are_parsed() {
         check(FILE, "", "t2 https://two.example/v1");
         check(FILE, "home", "t1 https://one.example/v1");
         check("[[contexts]]\nname = \"only\"\ntoken = \"t3\"", "", "t3");
@@ -140,7 +140,7 @@ token_command = "pass hetzner"
     }
 
     #[test]
-    fn names_field_and_remedy_and_no_value() {
+    fn errors_name_field_and_remedy_but_no_value() {
         let missing = format!("token is missing: {REMEDY}");
         for text in ["", "# t\n", "AWS_TOKEN=hidden"] {
             check(text, "", &missing);

@@ -6,16 +6,16 @@ use serde_json::Number;
 
 use crate::price_list::millionths;
 
-/// What a euro costs in US dollars, ten-thousandths: the reference rate of the European Central Bank of 28 October 2026. List
-/// prices are in US dollars, and Hetzner's in the currency that a customer pays in.
+/// Ten-thousandths of a US dollar per euro: the European Central Bank's reference rate of 28 October 2026. Offers are
+/// in US dollars, but Hetzner quotes the customer's currency.
 const DOLLARS_PER_EURO: u64 = 11_133;
 
-/// What Hetzner says of a server type.
+/// A server type, as the API returns it.
 #[derive(Deserialize)]
 pub(super) struct ServerType {
     name: String,
     cores: Number,
-    /// GB, of which Hetzner means 1,024 MiB each.
+    /// GiB, although Hetzner calls it GB.
     memory: Number,
     /// GB.
     disk: Number,
@@ -33,20 +33,20 @@ struct Price {
 
 #[derive(Deserialize)]
 struct Amount {
-    /// Without VAT, as other clouds say it.
+    /// Without VAT, like other clouds' prices.
     net: String,
 }
 
-/// A location where there are servers of a type.
+/// A location that offers a server type.
 #[derive(Deserialize)]
 struct Sale {
     name: String,
-    /// There once its end is announced.
+    /// Set once the type's retirement is announced.
     deprecation: Option<IgnoredAny>,
 }
 
 impl ServerType {
-    /// The type as an offer in a region with these locations, unless none of them will have it for long.
+    /// Returns the offer for a region with these locations, unless the type is missing or deprecated in all of them.
     pub(super) fn offer(&self, locations: &[String], currency: &str) -> Option<Offer> {
         let sales = self.locations.iter().filter(|sale| sale.deprecation.is_none());
         let here: Vec<&str> =
@@ -55,7 +55,7 @@ impl ServerType {
             return None;
         }
         let prices = self.prices.iter().filter(|price| here.contains(&price.location.as_str()));
-        // Nobody pays more than this, wherever in the region the machine is.
+        // The highest price in the region.
         let price = prices.filter_map(|price| millionths(&price.price_hourly.net)).max();
         Some(Offer {
             price_micros_per_hour: dollars(price.unwrap_or_default(), currency),
@@ -69,7 +69,6 @@ impl ServerType {
         })
     }
 
-    /// The size of its disk.
     pub(super) fn disk_mib(&self) -> u64 {
         // A millionth of a GB has 1,000 bytes.
         millionths(&self.disk.to_string()).unwrap_or_default().saturating_mul(1_000) >> 20
@@ -80,13 +79,13 @@ fn has(locations: &[String], name: &str) -> bool {
     locations.iter().any(|location| location == name)
 }
 
-/// So many units of something, rounded down.
+/// Multiplies a decimal number by `units`, rounding down.
 fn whole(number: &Number, units: u64) -> Option<u32> {
     let units = millionths(&number.to_string())?.checked_mul(units)? / 1_000_000;
     units.try_into().ok()
 }
 
-/// A price in US dollars; 0, which nobody pays, if it is in a currency whose rate is not known.
+/// Converts a price to US dollars. Returns 0, meaning unknown, for currencies other than USD and EUR.
 fn dollars(micros: u64, currency: &str) -> u64 {
     match currency {
         "USD" => micros,
@@ -102,7 +101,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_type_is_offered_where_it_is_sold_at_the_highest_price_there() {
+    fn offer_has_the_highest_price_of_the_locations_that_sell_the_type() {
         let price = |location, net| json!({ "location": location, "price_hourly": { "net": net } });
         let ending = json!({ "announced": "2026-01-01T00:00:00Z" });
         let server_type = json!({

@@ -1,5 +1,5 @@
-//! Which project a token is for. The API tells nobody, so each project gets a mark, whose id no other project has: a placement
-//! group without servers, which costs nothing. A token that may only read is refused here, before a VM needs a machine.
+//! Identifies a token's project. The API has no project id, so the driver uses the id of a marker: an empty placement
+//! group, which is free. Creating it also rejects a read-only token before any VM needs a machine.
 
 use drivers::{DriverError, ErrorKind};
 use http::Method;
@@ -8,7 +8,7 @@ use serde_json::json;
 
 use super::{answer, api::Api};
 
-/// The mark's name. A project has one placement group of each name.
+/// The marker's name. Placement group names are unique in a project.
 const MARK: &str = "novacron";
 
 #[derive(Deserialize)]
@@ -21,7 +21,7 @@ struct Mark {
     id: u64,
 }
 
-/// The id of the project's mark, which is made if there is none.
+/// Returns the id of the project's marker, creating it if needed.
 pub(super) async fn id(api: &Api) -> Result<String, DriverError> {
     let (path, mark) = ("/placement_groups", json!({ "name": MARK, "type": "spread" }));
     let mark = match api.ask("create-placement-group", Method::POST, path, Some(&mark)).await {

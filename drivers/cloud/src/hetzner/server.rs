@@ -1,4 +1,4 @@
-//! A server as a machine, and what it is labelled with.
+//! Converts a Hetzner server to a machine, and validates labels.
 
 use std::{
     collections::BTreeMap,
@@ -9,13 +9,13 @@ use serde::Deserialize;
 
 use crate::{Examined, Key, Machine, State};
 
-/// What Hetzner says of a server.
+/// A server, as the API returns it.
 #[derive(Deserialize)]
 pub(super) struct Server {
     id: u64,
     name: String,
     status: String,
-    /// Whether an action is under way, so that it takes no other.
+    /// Whether an action is in progress, which blocks others.
     locked: bool,
     pub(super) labels: BTreeMap<String, String>,
     server_type: Named,
@@ -41,7 +41,7 @@ struct Named {
     name: String,
 }
 
-/// A place with data centres.
+/// A Hetzner location, which serves as a zone.
 #[derive(Deserialize)]
 pub(super) struct Location {
     pub(super) name: String,
@@ -87,7 +87,7 @@ impl Server {
         }
     }
 
-    /// What matters to whoever adopts it.
+    /// Extracts the properties that matter for adoption.
     pub(super) fn examined(&self) -> Examined {
         let volumes = self.volumes.iter();
         let volumes = volumes.map(|id| format!("volume {id}: it stays after the VM is deleted"));
@@ -112,7 +112,7 @@ impl Server {
         }
     }
 
-    /// Under which it was made, if it is one of ours.
+    /// Returns the key in its labels, if any.
     pub(super) fn key(&self) -> Option<Key> {
         Key::read(|name| self.labels.get(name).map(String::as_str))
     }
@@ -121,21 +121,21 @@ impl Server {
         self.status == "deleting"
     }
 
-    /// The ids of its public addresses, each of which is paid for by itself.
+    /// Returns the ids of its public addresses, which are billed separately.
     pub(super) fn address_ids(&self) -> impl Iterator<Item = u64> {
         let public = [&self.public_net.ipv4, &self.public_net.ipv6].into_iter().flatten();
         public.filter_map(|address| address.id)
     }
 }
 
-/// A server has a whole network of IPv6 addresses, and uses the first one.
+/// Parses an address. For IPv6 Hetzner reports a network, of which the server uses the first address.
 fn host(ip: &str) -> Option<IpAddr> {
     let Some((network, _)) = ip.split_once('/') else { return ip.parse().ok() };
     let network: Ipv6Addr = network.parse().ok()?;
     Some(Ipv6Addr::from_bits(network.to_bits() | 1).into())
 }
 
-/// Whether Hetzner takes a label. With any other it refuses the whole request.
+/// Whether Hetzner accepts a label. An invalid one fails the whole request.
 pub(super) fn is_label(key: &str, value: &str) -> bool {
     let (prefix, name) = match key.split_once('/') {
         Some((prefix, name)) => (Some(prefix), name),
@@ -150,7 +150,7 @@ pub(super) fn is_label(key: &str, value: &str) -> bool {
     prefix.is_none_or(is_domain) && is_name(name) && (value.is_empty() || is_name(value))
 }
 
-/// Whether a text has at most 63 letters, digits and what else may be between them.
+/// Whether a text has at most 63 characters: letters and digits, with permitted separators inside.
 fn is_word(text: &str, may_be_between: fn(char) -> bool) -> bool {
     let is_end = |c: char| c.is_ascii_alphanumeric();
     text.len() <= 63

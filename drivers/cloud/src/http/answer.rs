@@ -1,4 +1,4 @@
-//! What an answer means. It gets its meaning here and nowhere else.
+//! Classifies HTTP responses and transport failures as driver errors.
 
 use std::{error::Error, fmt, time::Duration};
 
@@ -7,7 +7,7 @@ use http::{HeaderMap, header::RETRY_AFTER};
 
 use super::clock;
 
-/// Codes for "slower". AWS sends them with 400 and 503, Google with 403.
+/// Error codes for throttling. AWS sends them with 400 and 503, Google with 403.
 const THROTTLED: [&str; 11] = [
     "BandwidthLimitExceeded",
     "EC2ThrottledException",
@@ -21,20 +21,17 @@ const THROTTLED: [&str; 11] = [
     "TooManyRequestsException",
     "rateLimitExceeded",
 ];
-/// How the codes begin with which AWS refuses for want of capacity. They come with 500, though nothing failed.
+/// Prefix of AWS's codes for lack of capacity. They come with 500, but are definite refusals.
 const FULL: &str = "Insufficient";
 
-/// What a cloud has answered.
+/// An HTTP response from a cloud.
 pub(crate) struct Answer {
-    /// The status.
     pub(crate) status: u16,
-    /// The headers.
     pub(crate) headers: HeaderMap,
-    /// The whole body.
     pub(crate) body: Vec<u8>,
 }
 
-/// Headers and body may hold a token.
+/// Omits headers and body, which may hold a token.
 impl fmt::Debug for Answer {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "Answer({})", self.status)
@@ -42,9 +39,9 @@ impl fmt::Debug for Answer {
 }
 
 impl Answer {
-    /// The meaning of a refusal: by the provider's own `code`, if it is one of `codes`, else by the status. `message` is what
-    /// the provider says to people. Without either it is not the provider's API that has answered. An answer of success that
-    /// cannot be read is a refusal too: nonsense.
+    /// Classifies a refusal by the provider's `code` if that is in `codes`, else by the status. `message` is the
+    /// provider's error text. If both are empty, the response did not come from the provider's API. Also used for a
+    /// successful response that cannot be parsed.
     pub(crate) fn refusal(
         &self,
         request_changes: bool,
@@ -70,11 +67,11 @@ impl Answer {
         DriverError::new(kind, said)
     }
 
-    /// By the status alone. `is_own` says whether the answer is in the words of the provider's API.
+    /// Classifies by status alone. `is_own`: the body has the error format of the provider's API.
     fn kind(&self, changes: bool, is_own: bool) -> ErrorKind {
         match self.status {
             401 | 403 => ErrorKind::Auth,
-            // A proxy says that too while it lacks a route, and cannot know what there is.
+            // A proxy without a route also returns these, so they do not prove that the object is missing.
             404 | 410 if !is_own => unclear_kind(changes),
             404 | 410 => ErrorKind::NotFound,
             409 | 423 => ErrorKind::Conflict,
@@ -84,7 +81,7 @@ impl Answer {
         }
     }
 
-    /// What to do about credentials that are refused.
+    /// Returns advice for refused credentials.
     fn remedy(&self, said: &str) -> String {
         if let Some(off) = clock::ahead_s(&self.headers).and_then(clock::off) {
             return off;
@@ -95,7 +92,7 @@ impl Answer {
         "check the provider's credentials, and what they permit".to_owned()
     }
 
-    /// What can be told without knowing the provider's codes.
+    /// Turns throttling, server errors and HTML pages into errors, the same way for all providers.
     pub(super) fn judge(self, changes: bool) -> Result<Answer, DriverError> {
         if self.status == 429 || self.has_code(|code| THROTTLED.contains(&code)) {
             let why = "the cloud wants fewer requests; it is asked again later";
@@ -111,14 +108,14 @@ impl Answer {
         Ok(self)
     }
 
-    /// Whether an error has such a code, be it XML or JSON. What people are told is not looked at: quotes and brackets are
-    /// escaped in it.
+    /// Whether an XML or JSON error body has a matching code. Messages do not match, since quotes and brackets are
+    /// escaped in them.
     fn has_code(&self, is_meant: impl Fn(&str) -> bool) -> bool {
         let text = if self.status < 400 { "".into() } else { String::from_utf8_lossy(&self.body) };
         text.split(['<', '>', '"', '#']).any(is_meant)
     }
 
-    /// By its beginning: OpenStack calls an empty answer `text/html` too.
+    /// Detects HTML by the start of the body: OpenStack labels empty responses `text/html` too.
     fn is_page(&self) -> bool {
         let begin = self.body.trim_ascii_start();
         let begins = |with: &[u8]| {
@@ -127,7 +124,7 @@ impl Answer {
         begins(b"<!doctype html") || begins(b"<html")
     }
 
-    /// How long the cloud wants to be left alone.
+    /// Parses `Retry-After`, as seconds or as a date.
     pub(super) fn retry_after(&self) -> Option<Duration> {
         let value = self.headers.get(RETRY_AFTER)?.to_str().ok()?;
         let seconds = value.parse().ok().or_else(|| {
@@ -142,14 +139,14 @@ const fn unclear_kind(changes: bool) -> ErrorKind {
     if changes { ErrorKind::Ambiguous } else { ErrorKind::Transient }
 }
 
-/// Nobody knows what became of the request.
+/// Builds the error for an unknown outcome: `Ambiguous` for a change, else `Transient`.
 pub(super) fn unclear(changes: bool, why: impl Into<String>) -> DriverError {
     DriverError::new(unclear_kind(changes), why)
 }
 
-/// No answer came, or not all of it.
+/// Builds the error for a missing or incomplete response.
 pub(super) fn lost(error: reqwest::Error, changes: bool) -> DriverError {
-    // A URL may have a signature in it.
+    // The URL may contain a signature.
     let error = error.without_url();
     let why = causes(&error);
     if !error.is_connect() {
@@ -163,7 +160,7 @@ pub(super) fn lost(error: reqwest::Error, changes: bool) -> DriverError {
     DriverError::new(ErrorKind::Transient, format!("cannot reach the cloud: {why}{remedy}"))
 }
 
-/// An error with all that led to it.
+/// Formats an error with its chain of causes.
 #[must_use]
 pub fn causes(error: &dyn Error) -> String {
     let mut text = error.to_string();

@@ -1,4 +1,4 @@
-//! A cloud that does not answer is left alone, and asked now and then whether it does again.
+//! A circuit breaker. After 5 failures in a row it lets one request through every 30 s.
 
 use std::{
     sync::{Mutex, PoisonError},
@@ -12,14 +12,14 @@ use tokio::time::Instant;
 use super::record;
 use crate::Kind;
 
-/// So many failures in a row open it.
+/// Consecutive failures that open the breaker.
 const FAILURES_MAX: u32 = 5;
-/// From one trial to the next.
+/// Interval between trial requests.
 const PAUSE: Duration = Duration::from_secs(30);
-/// So much earlier may a delete be the trial: it saves money.
+/// A delete may be the trial this much earlier, because it saves money.
 const HEAD_START: Duration = Duration::from_secs(5);
 
-/// Open while the cloud does not answer.
+/// Open while the cloud is unreachable.
 pub(super) struct Breaker {
     kind: Kind,
     region: String,
@@ -30,7 +30,7 @@ pub(super) struct Breaker {
 struct State {
     /// Failures in a row.
     failures: u32,
-    /// While it is open.
+    /// Set while the breaker is open.
     open: Option<Open>,
 }
 
@@ -44,7 +44,7 @@ impl Breaker {
         Breaker { kind, region: region.to_owned(), state: Mutex::default() }
     }
 
-    /// Whether a request may leave.
+    /// Fails while the breaker is open, unless a trial request is due.
     pub(super) fn pass(&self, deletes: bool) -> Result<(), DriverError> {
         let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
         let Some(open) = &mut state.open else { return Ok(()) };
@@ -61,7 +61,7 @@ impl Breaker {
         Err(DriverError::new(ErrorKind::Transient, why))
     }
 
-    /// Hears whether the cloud has answered.
+    /// Records whether the cloud responded.
     pub(super) fn heard(&self, has_answered: bool) {
         let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
         let (cloud, region) = (self.kind.as_str(), &self.region);
@@ -97,7 +97,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn it_opens_tries_and_closes() {
+    async fn breaker_opens_after_failures_and_closes_after_a_successful_trial() {
         use Step::{Answers, Fails, Passes, Refuses, Waits};
         let (delete, other) = (true, false);
         let breaker = Breaker::new(Kind::Aws, "there");

@@ -1,4 +1,4 @@
-//! The cloud's time. A signature holds for some minutes only, and this machine's clock may be off by more.
+//! Tracks the cloud's time. A signature is valid for a few minutes, and the local clock may be off by more.
 
 use std::{
     sync::atomic::{AtomicI64, Ordering},
@@ -11,7 +11,7 @@ use http::{
 };
 use jiff::{Timestamp, fmt::rfc2822::DateTimeParser};
 
-/// So far two clocks may be apart before anybody is told, seconds. Clouds permit 5 min or more.
+/// Clock skew above which errors mention it, seconds. Clouds permit 5 min or more.
 const APART_S_MAX: u64 = 60;
 
 /// How far the cloud's clock is ahead of this machine's.
@@ -21,14 +21,14 @@ pub(super) struct Clock {
 }
 
 impl Clock {
-    /// Learns from an answer.
+    /// Updates the offset from a response's `Date`.
     pub(super) fn learn(&self, headers: &HeaderMap) {
         if let Some(ahead_s) = ahead_s(headers) {
             self.ahead_s.store(ahead_s, Ordering::Relaxed);
         }
     }
 
-    /// In seconds; 0 before the first answer.
+    /// In seconds; 0 before the first response.
     pub(super) fn ahead_s(&self) -> i64 {
         self.ahead_s.load(Ordering::Relaxed)
     }
@@ -42,7 +42,7 @@ impl Clock {
     }
 }
 
-/// How far the cloud's clock was ahead of this machine's when it answered.
+/// Returns how far a response's `Date` is ahead of the local clock, seconds.
 pub(super) fn ahead_s(headers: &HeaderMap) -> Option<i64> {
     Some(header_s(headers, &DATE)? - Timestamp::now().as_second())
 }
@@ -53,7 +53,7 @@ pub(super) fn header_s(headers: &HeaderMap, name: &HeaderName) -> Option<i64> {
     Some(date.as_second())
 }
 
-/// What people are told when the clocks are too far apart.
+/// Returns a message if the skew exceeds `APART_S_MAX`.
 pub(super) fn off(ahead_s: i64) -> Option<String> {
     let apart_s = ahead_s.unsigned_abs();
     let side = if ahead_s > 0 { "behind" } else { "ahead of" };
@@ -62,8 +62,8 @@ pub(super) fn off(ahead_s: i64) -> Option<String> {
     })
 }
 
-/// Why a refusal says nothing about the credentials: the request was signed with a time that this answer has shown to be
-/// wrong by `corrected_s`. The next one has the right time.
+/// Returns a message if clock skew, not the credentials, may explain a refusal: the response showed that the signing
+/// time was wrong by `corrected_s`. The next request uses the corrected time.
 pub(super) fn refused_for(status: u16, corrected_s: i64) -> Option<String> {
     let off = off(corrected_s).filter(|_| matches!(status, 400 | 401 | 403))?;
     Some(format!("the cloud answers {status}; {off}"))

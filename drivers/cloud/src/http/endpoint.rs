@@ -1,4 +1,4 @@
-//! Where a cloud's API can be: behind TLS, or on this machine, and never where clouds tell a machine its own secrets.
+//! Restricts API endpoints: they need TLS unless on loopback, and must not be at a metadata service's address.
 
 use std::net::{IpAddr, SocketAddr};
 
@@ -11,11 +11,11 @@ use crate::Problem;
 
 const LOCALHOST: &str = "localhost";
 
-/// Whether requests with credentials may go to this URL. Names are looked up only when something is sent; what they lead to
-/// is checked then.
+/// Checks that requests with credentials may be sent to this URL. Host names are resolved and checked later, on
+/// connecting.
 ///
 /// # Errors
-/// A sentence that says what is wrong with the endpoint.
+/// If the URL is malformed, contains credentials, has a link-local address, or lacks TLS and is not on loopback.
 pub fn check_endpoint(url: &str) -> Result<(), Problem> {
     let refused = |why: &str| Err(Problem(format!("endpoint: {why}")));
     let Ok(parsed) = Url::parse(url) else {
@@ -42,7 +42,8 @@ fn is_loopback(address: IpAddr) -> bool {
     address.to_canonical().is_loopback()
 }
 
-/// Under link-local addresses clouds tell each machine the credentials of its role; AWS has a network of its own for it too.
+/// Whether the address is link-local or in AWS's `fd00:ec2::/32`. Metadata services hand out a machine's credentials
+/// there.
 fn is_refused(address: IpAddr) -> bool {
     match address.to_canonical() {
         IpAddr::V4(address) => address.is_link_local(),
@@ -52,12 +53,12 @@ fn is_refused(address: IpAddr) -> bool {
     }
 }
 
-/// Whether a name may lead to this address. Without TLS one may call `localhost`, so that must be this machine.
+/// Whether a name may resolve to this address. `localhost` is allowed without TLS, so it must be loopback.
 fn may_lead(name: &str, address: IpAddr) -> bool {
     !is_refused(address) && (name != LOCALHOST || is_loopback(address))
 }
 
-/// Looks names up, and keeps to the addresses that they may lead to.
+/// A DNS resolver that drops forbidden addresses.
 pub struct Resolver;
 
 impl Resolve for Resolver {
@@ -81,9 +82,9 @@ impl Resolve for Resolver {
 mod tests {
     use super::*;
 
-    /// Looks at texts only: nothing is looked up, and nothing connects.
+    /// Only parses strings: no DNS lookups or connections.
     #[test]
-    fn an_endpoint_has_tls_or_is_here() {
+    fn endpoint_needs_tls_unless_on_loopback() {
         let check = |url: &str, problem: Option<&str>| {
             let found = check_endpoint(url).err().map(|problem| problem.0);
             let is_right = match (&found, problem) {
@@ -138,7 +139,7 @@ mod tests {
     }
 
     #[test]
-    fn a_name_leads_only_where_an_api_can_be() {
+    fn forbidden_resolved_addresses_are_dropped() {
         for (name, address, may) in [
             ("cloud.example", "192.0.2.1", true),
             ("cloud.example", "10.0.0.1", true),

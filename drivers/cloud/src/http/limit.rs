@@ -1,4 +1,4 @@
-//! No more requests than is polite: so many at once, so many a second, and fewer once the cloud asks for that.
+//! A rate limiter: bounds concurrent requests and requests per second, and slows down when the cloud throttles.
 
 use std::{
     sync::{Mutex, MutexGuard, PoisonError},
@@ -11,24 +11,24 @@ use tokio::{
     time::{Instant, sleep_until, timeout_at},
 };
 
-/// Requests under way.
+/// Maximum requests in flight.
 const AT_ONCE: usize = 8;
-/// Requests a second, of which some may come together.
+/// Maximum and minimum rate, and burst size.
 const PER_SECOND: f64 = 10.0;
 const PER_SECOND_MIN: f64 = 0.5;
 const TOGETHER: f64 = 20.0;
-/// What each answer adds to a pace that was slowed down.
+/// Factor by which each unthrottled response raises a reduced rate.
 const GROWTH: f64 = 1.1;
-/// How long a cloud is left alone that asks for it without saying how long, and at most.
+/// Delay after throttling without `Retry-After`, and the longest delay.
 const PAUSE: Duration = Duration::from_secs(1);
 const PAUSE_MAX: Duration = Duration::from_secs(600);
-/// The longest wait for a turn. What changes something must leave while the zone's lease lasts: see [`super::Http`].
+/// Timeouts for getting a permit. A change must be sent while the zone's lease lasts: see [`super::Http`].
 const WAIT_MAX: Duration = Duration::from_secs(10);
 const WAIT_MAX_TO_CHANGE: Duration = Duration::from_secs(2);
 
-/// Whose turn it is.
+/// A rate limiter that gives priority to deletes.
 pub(super) struct Limit {
-    /// Whatever deletes nothing queues here first. So at most one such request is ahead of those that delete.
+    /// All requests except deletes queue here first, so at most one of them is ahead of a delete.
     others: Semaphore,
     places: Semaphore,
     pace: Mutex<Pace>,
@@ -40,7 +40,7 @@ impl Limit {
         Limit { others: Semaphore::new(1), places: Semaphore::new(AT_ONCE), pace: pace.into() }
     }
 
-    /// Waits until one more request may leave. It is under way until what is returned is dropped.
+    /// Waits for a permit to send a request. The request counts as in flight until the permit is dropped.
     pub(super) async fn turn(
         &self,
         deletes: bool,
@@ -60,7 +60,7 @@ impl Limit {
         })
     }
 
-    /// Hears that the cloud has answered, or that it wants fewer requests, and none for so long.
+    /// Adjusts the rate after a response. `pause` is its `Retry-After`.
     pub(super) fn heard(&self, is_throttled: bool, pause: Option<Duration>) {
         if is_throttled {
             self.pace().slow_down(pause.unwrap_or(PAUSE).min(PAUSE_MAX));
@@ -74,17 +74,17 @@ impl Limit {
     }
 }
 
-/// A bucket of requests that fills at a pace.
+/// A token bucket.
 struct Pace {
     per_second: f64,
-    /// How many may leave together at the time `at`; below zero, so many leave later already.
+    /// Tokens at time `at`. Negative if later requests have already reserved some.
     saved: f64,
-    /// In the future while the cloud is left alone.
+    /// In the future during the delay after throttling.
     at: Instant,
 }
 
 impl Pace {
-    /// When the next one may leave, if that is early enough for it.
+    /// Reserves a token and returns when it is available, unless that is after `until`.
     fn next(&mut self, until: Instant) -> Option<Instant> {
         self.fill();
         let missing = (1.0 - self.saved).max(0.0);
@@ -107,7 +107,7 @@ impl Pace {
         self.per_second = (self.per_second * GROWTH).min(PER_SECOND);
     }
 
-    /// Adds what was earned since `at`.
+    /// Adds the tokens accrued since `at`.
     fn fill(&mut self) {
         let now = Instant::now().max(self.at);
         let earned = (now - self.at).as_secs_f64() * self.per_second;
@@ -119,7 +119,7 @@ impl Pace {
 mod tests {
     use super::*;
 
-    /// How many of `count` reads get a turn, each ending at once, and when the last one does.
+    /// Takes and drops `count` read permits in sequence. Returns how many were granted, and the time taken.
     async fn served(limit: &Limit, count: usize) -> (usize, Duration) {
         let begun = Instant::now();
         let mut turns = 0;
@@ -134,7 +134,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn it_keeps_to_its_pace_which_follows_the_cloud() {
+    async fn rate_is_limited_and_adapts_to_throttling() {
         let limit = Limit::new();
         let (turns, took) = served(&limit, 50).await;
         assert!(turns == 50 && is_about(took, 3.0), "20 together, then 10 a second: {took:?}");
@@ -155,7 +155,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn so_many_are_under_way_and_waits_end() {
+    async fn request_beyond_the_concurrency_limit_times_out() {
         let limit = Limit::new();
         let mut turns = Vec::new();
         for _ in 0..AT_ONCE {
@@ -172,7 +172,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn deletes_go_before_others() {
+    async fn deletes_have_priority() {
         let limit = Limit::new();
         let mut busy = Vec::new();
         for _ in 0..AT_ONCE {

@@ -1,4 +1,4 @@
-//! What is told of each request: metrics, a span and a line of the log. Headers and bodies never are.
+//! Records metrics, a span and a log line for each request. Headers and bodies are never recorded.
 
 use std::time::Instant;
 
@@ -39,21 +39,21 @@ pub(super) static BREAKERS: Level<2> = Level::new(
     [PROVIDER, Label { name: "region", values: "the regions of the cluster's providers" }],
 );
 
-/// Everything that is measured of clouds.
+/// All metrics of this crate.
 pub static INVENTORY: &[Described] =
     &[CALLS.described(), CALL_SECONDS.described(), BREAKERS.described()];
 
-/// The headers in which clouds name a request to their own support: AWS, OpenStack, Azure, Hetzner.
+/// Headers with the provider's request id: AWS, OpenStack, Azure, Hetzner.
 const REQUEST_IDS: [&str; 4] =
     ["x-amzn-requestid", "x-openstack-request-id", "x-ms-request-id", "x-correlation-id"];
 
-/// A request that is told of when it ends, also when nobody waits for it any more.
+/// Records a request when dropped, so cancelled requests count too.
 pub(super) struct Call {
     provider: &'static str,
     region: String,
     name: &'static str,
     begun: Instant,
-    /// None until it is sent: it waits for its turn first.
+    /// None while it waits for the rate limiter.
     sent: Option<Instant>,
     outcome: &'static str,
     status: Option<u16>,
@@ -78,12 +78,12 @@ impl Call {
         }
     }
 
-    /// It is sent now.
+    /// Notes the time of sending.
     pub(super) fn leaves(&mut self) {
         self.sent = Some(Instant::now());
     }
 
-    /// The answer begins.
+    /// Notes the response's status and request id.
     pub(super) fn hears(&mut self, status: u16, headers: &HeaderMap) {
         self.status = Some(status);
         let id = REQUEST_IDS.iter().find_map(|name| headers.get(*name)?.to_str().ok());
@@ -137,7 +137,7 @@ impl Call {
                 )
             };
         }
-        // What is held back was told of when the cloud stopped answering.
+        // No warning for unsent requests: the breaker logged one when it opened.
         match (&self.error, self.sent) {
             (Some(_), Some(_)) => line!(warn),
             (None, _) | (_, None) => line!(debug),

@@ -1,4 +1,4 @@
-//! A file as the body of a request: it is read as it is sent, however large it is.
+//! Streams a file as a request body.
 
 use std::{
     io,
@@ -13,27 +13,27 @@ use tokio::io::{AsyncRead, ReadBuf};
 
 use super::TIMEOUT;
 
-/// What is read at one time.
+/// Size of the read buffer.
 const PIECE_BYTES: usize = 256 << 10;
 
-/// The bytes of a file, wherever they come from.
+/// A file's bytes, from any source.
 pub type Content = Pin<Box<dyn AsyncRead + Send + Sync>>;
 
-/// A file on its way to a cloud.
+/// A streaming request body.
 pub(crate) struct Upload {
     content: Content,
-    /// What is still to come, bytes.
+    /// Bytes not sent yet.
     left: u64,
     piece: Vec<u8>,
 }
 
 impl Upload {
-    /// A file of so many bytes. One that ends earlier fails the request.
+    /// The request fails if `content` is shorter than `size_bytes`.
     pub(crate) fn new(content: Content, size_bytes: u64) -> Upload {
         Upload { content, left: size_bytes, piece: vec![0; PIECE_BYTES] }
     }
 
-    /// How long it may take, with the answer.
+    /// Returns the timeout for upload and response.
     pub(super) fn patience(&self) -> Duration {
         TIMEOUT + Duration::from_secs(self.left / UPLOAD_BYTES_PER_S_MIN)
     }
@@ -74,7 +74,7 @@ mod tests {
         http::{Http, Request},
     };
 
-    /// Tells the length that was announced, and the one that came.
+    /// Responds with the announced and the received length.
     async fn measure(headers: HeaderMap, body: Bytes) -> String {
         format!("{} {}", headers["content-length"].to_str().unwrap(), body.len())
     }

@@ -8,18 +8,19 @@ use serde_json::{Map, Value};
 
 use crate::credentials::{Credentials, Problem, Secret};
 
-/// The project of a credential that is for the whole cluster.
+/// The project to use with a cluster-wide credential.
 pub(super) const DEFAULT_PROJECT: &str = "default";
-/// How long a call may take, other nodes that are tried included.
+/// Timeout of a call, including retries on other nodes.
 const CALL_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Reads the file. Its region is the project: one cluster may offer several, and what one has no other sees.
+/// Parses the file. The project becomes the region: a cluster may offer several projects, which are isolated from each
+/// other.
 pub(crate) fn read(text: &str, profile: &str) -> Result<Credentials, Problem> {
     if !profile.is_empty() {
         let message = "an access file has one credential and no profiles; leave out the profile";
         return Err(Problem(message.to_owned()));
     }
-    // What the parser says of a file quotes it.
+    // The parser's message would quote the file.
     let access: Map<String, Value> = serde_json::from_str(text).map_err(|error| {
         Problem(format!("this is not an access file (line {}); {REMEDY}", error.line()))
     })?;
@@ -88,7 +89,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_wrong_with_a_file_is_named_and_not_quoted() {
+    fn errors_name_the_problem_without_quoting_the_file() {
         let check = |text: &str, profile: &str, expected: &str| {
             let problem = read(text, profile).unwrap_err().0;
             assert!(problem.contains(expected), "{problem}");

@@ -1,4 +1,4 @@
-//! VMs that were in the project before: they stay as they are, and get the labels of a machine of ours.
+//! Adoption of the other cluster's existing VMs. Only their labels change.
 
 use async_trait::async_trait;
 use client::{
@@ -11,7 +11,7 @@ use drivers::DriverError;
 use super::{PAGE_SIZE, Peer, failure::Call, vm};
 use crate::{Adopting, Examined, Key};
 
-/// What was asked for; nothing where the other cluster is of a release that does not know such things.
+/// Turns `Unimplemented`, from a cluster of an older release, into an empty result.
 fn known<T: Default>(answer: Result<T, Error>) -> Result<T, Error> {
     match answer {
         Err(error) if error.code() == Some(Code::Unimplemented) => Ok(T::default()),
@@ -19,7 +19,7 @@ fn known<T: Default>(answer: Result<T, Error>) -> Result<T, Error> {
     }
 }
 
-/// What a VM of this spec has that would not be shown, and why it cannot be adopted.
+/// Lists the spec's features that the adopted VM would not show, and the obstacles to adoption.
 fn examined(spec: &v1::VmSpec) -> Examined {
     let mut lost = Vec::new();
     if !spec.disks.is_empty() {
@@ -42,7 +42,7 @@ fn examined(spec: &v1::VmSpec) -> Examined {
 }
 
 impl Peer {
-    /// What becomes of a VM's volumes when it is deleted.
+    /// Describes what happens to each of a VM's volumes when the VM is deleted.
     async fn volumes_of(&self, vm: &str) -> Result<Vec<String>, Error> {
         let page =
             v1::Page { page_size: PAGE_SIZE, filter: format!("vm={vm}"), ..Default::default() };
@@ -98,7 +98,7 @@ impl Adopting for Peer {
         }
     }
 
-    /// The other cluster refuses the new labels if the VM has changed since these were read.
+    /// Writes conditionally on the VM's etag.
     async fn mark(&self, id: &str, key: &Key) -> Result<(), DriverError> {
         let vm = self.vm(id).await?;
         let machine = vm::machine(vm.clone(), false);
@@ -117,7 +117,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_matters_to_the_vm_is_told() {
+    fn examination_reports_lost_features_and_obstacles() {
         let check = |spec: v1::VmSpec, lost: &[&str], obstacles: usize| {
             let spec = v1::VmSpec { root_disk_mib: 3072, ..spec };
             let found = examined(&spec);

@@ -1,16 +1,16 @@
-//! What it means when a call to another cluster fails.
+//! Classifies failed calls to another cluster.
 
 use client::Error;
 use drivers::{DriverError, ErrorKind};
 
-/// What the call was to do.
+/// Whether a call reads or changes something.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Call {
     Reads,
     Changes,
 }
 
-/// The reasons of the API that mean something else than that the request is wrong.
+/// Error kinds for the API's reasons. All other reasons are `Permanent`.
 const KINDS: [(&str, ErrorKind); 23] = [
     ("QUOTA_EXCEEDED", ErrorKind::Quota),
     ("HOST_UNFIT", ErrorKind::Capacity),
@@ -37,11 +37,11 @@ const KINDS: [(&str, ErrorKind); 23] = [
     ("REQUEST_TOO_OLD", ErrorKind::Ambiguous),
 ];
 
-/// How TLS begins what it says of a certificate, and what it says when only the time is wrong.
+/// The prefix of TLS certificate errors, and the messages that indicate clock skew.
 const CERTIFICATE: &str = "invalid peer certificate";
 const TIME: [&str; 2] = ["certificate not valid yet", "certificate expired"];
 
-/// The failure, as the layer above takes it.
+/// Converts a client error into a driver error.
 pub(super) fn failure(error: &Error, call: Call) -> DriverError {
     let message = error.to_string();
     let kind = match error {
@@ -60,14 +60,14 @@ fn refused(reason: &str) -> ErrorKind {
 
 fn unanswered(message: &str, call: Call) -> ErrorKind {
     match call {
-        // Nobody has heard the request.
+        // The request was never sent.
         _ if message.contains(CERTIFICATE) => ErrorKind::Auth,
         Call::Reads => ErrorKind::Transient,
         Call::Changes => ErrorKind::Ambiguous,
     }
 }
 
-/// What to do about credentials that are refused.
+/// Returns advice for refused credentials.
 fn remedy(kind: ErrorKind, message: &str) -> &'static str {
     if kind != ErrorKind::Auth {
         ""
@@ -88,8 +88,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_reason_is_one_of_the_api() {
-        // Those that the API has beside the state machine's.
+    fn every_mapped_reason_exists_in_the_api() {
+        // Reasons that come from the API layer, not the state machine.
         let of_the_api = [
             "RATE_LIMITED",
             "NOT_RUNNING",
@@ -110,7 +110,7 @@ mod tests {
     }
 
     #[test]
-    fn a_lost_answer_is_no_refusal() {
+    fn lost_response_is_not_treated_as_a_refusal() {
         let check = |message: &str, call: Call, expected: ErrorKind, remedy_has: &str| {
             let kind = unanswered(message, call);
             assert_eq!(kind, expected, "{message}");

@@ -1,4 +1,4 @@
-//! Images of the other cluster. A disk is uploaded once, whoever asks and whatever breaks off.
+//! Uploads images to the other cluster. Each disk is uploaded once, even with retries and concurrent callers.
 
 use async_trait::async_trait;
 use client::v1::{self, images_client::ImagesClient};
@@ -8,10 +8,10 @@ use drivers::{DriverError, ErrorKind};
 use super::{PAGE_SIZE, Peer, failure::Call};
 use crate::{Images, http::Content, part};
 
-/// What is sent at one time; the API takes little more.
+/// Bytes per request, slightly below the API's limit.
 const PIECE_BYTES: u64 = 512 << 10;
 
-/// Calls a method about images.
+/// Calls a method of the `Images` service.
 macro_rules! images {
     ($self:ident, $method:ident, $request:expr) => {
         $self
@@ -50,7 +50,7 @@ impl Images for Peer {
             project: self.project.clone(),
         };
         match self.changed(images!(self, create_image, request)).await {
-            // Somebody else has uploaded it meanwhile.
+            // Another caller has uploaded it meanwhile.
             Err(error) if error.kind == ErrorKind::Conflict => {
                 self.image_of(disk).await?.ok_or(error)
             }
@@ -59,7 +59,8 @@ impl Images for Peer {
     }
 }
 
-/// What an image is called there. It hides none of those that the project has or may use.
+/// Returns the image's name in the other cluster. The hash suffix keeps it from shadowing an image that the project can
+/// use.
 fn called(name: &str, disk: &File) -> String {
     let suffix = format!("-{}", &disk.sha256.to_string()[..8]);
     let name: String = name.chars().take(63 - suffix.len()).collect();
@@ -67,7 +68,7 @@ fn called(name: &str, disk: &File) -> String {
 }
 
 impl Peer {
-    /// The name of an image that has the disk, as VMs of the project know it.
+    /// Returns the name of an image that has the disk and that the project's VMs can use.
     async fn image_of(&self, disk: &File) -> Result<Option<String>, DriverError> {
         let sha256 = disk.sha256.to_string();
         let page = v1::Page { page_size: PAGE_SIZE, ..Default::default() };
@@ -90,7 +91,7 @@ impl Peer {
         }
     }
 
-    /// Whether the project means this image by its name, and not another one.
+    /// Whether the image's name resolves to this image in the project.
     async fn is_meant(&self, image: &v1::Image) -> Result<bool, DriverError> {
         let (project, name) = (self.project.clone(), image.name.clone());
         let request = v1::GetImageRequest { image: name, freshness: None, project };
@@ -102,9 +103,9 @@ impl Peer {
         }
     }
 
-    /// Sends a disk, piece by piece: a piece that is lost is sent again. The answer is the node that has it.
+    /// Sends a disk in pieces, retrying lost ones. Returns the node that holds it.
     async fn send(&self, disk: &File, mut content: Content) -> Result<String, DriverError> {
-        // Who begins it again ends what has come of it before.
+        // Starting again under the same id discards an earlier partial upload.
         let upload = disk.sha256.to_string();
         let (mut holder, mut offset) = (String::new(), 0);
         while offset < disk.size_bytes {

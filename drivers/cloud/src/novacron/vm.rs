@@ -1,4 +1,4 @@
-//! A machine as a VM of another cluster, and back.
+//! Converts between machines and the other cluster's VMs.
 
 use client::v1;
 use domain::{limit::LABELS_MAX, vm::Phase};
@@ -10,7 +10,7 @@ use crate::{
     size::Size,
 };
 
-/// The spec of the VM. It may be rented from nobody else in turn.
+/// Builds the VM's spec. It does not allow the other cluster to rent a machine in turn.
 pub(super) fn spec(wanted: &Wanted) -> Result<v1::VmSpec, DriverError> {
     let size = size(&wanted.machine)?;
     let (user_data, user_data_bytes) = match String::from_utf8(wanted.user_data.clone()) {
@@ -18,7 +18,7 @@ pub(super) fn spec(wanted: &Wanted) -> Result<v1::VmSpec, DriverError> {
         Err(error) => (String::new(), error.into_bytes()),
     };
     let tags = wanted.key.tags().map(|(tag, value)| (tag.to_owned(), value));
-    // The tags are needed; the last labels of a VM that has all it may have are not.
+    // The key's tags take priority over the VM's last labels.
     let labels = wanted.labels.clone().into_iter().take(LABELS_MAX - tags.len());
     Ok(v1::VmSpec {
         vcpus: size.vcpus,
@@ -28,14 +28,14 @@ pub(super) fn spec(wanted: &Wanted) -> Result<v1::VmSpec, DriverError> {
         nics: vec![v1::Nic { network: "nat".to_owned() }],
         user_data,
         user_data_bytes,
-        // Whether a guest that has ended starts again is decided where the VM was asked for, and nowhere else.
+        // Only our cluster decides whether a stopped guest is restarted.
         run_policy: "manual".to_owned(),
         labels: labels.chain(tags).collect(),
         ..Default::default()
     })
 }
 
-/// The size that a machine type of this name has.
+/// Parses a machine type such as `2x4096`.
 pub(super) fn size(machine: &str) -> Result<Size, DriverError> {
     Size::named(machine).ok_or_else(|| {
         let message = format!("{machine:?} is no machine type; use vCPUs and MiB, as in 2x4096");
@@ -43,7 +43,7 @@ pub(super) fn size(machine: &str) -> Result<Size, DriverError> {
     })
 }
 
-/// What a VM is as a machine. One that no host has taken for long is broken.
+/// Converts a VM to a machine. With `is_given_up`, it has waited too long for a host and counts as broken.
 pub(super) fn machine(vm: v1::Vm, is_given_up: bool) -> Machine {
     let spec = vm.spec.unwrap_or_default();
     let state = if is_given_up { State::Broken } else { state(&vm.phase) };
@@ -67,14 +67,14 @@ pub(super) fn machine(vm: v1::Vm, is_given_up: bool) -> Machine {
 
 fn state(phase: &str) -> State {
     let Some(phase) = Phase::ALL.into_iter().find(|known| known.as_str() == phase) else {
-        // Of a later release.
+        // A phase from a later release.
         return State::Changing;
     };
     match phase {
         Phase::Running | Phase::Migrating => State::Running,
         Phase::Stopped => State::Stopped,
         Phase::Failed => State::Broken,
-        // Its host is silent, and has it still.
+        // `Unknown`: its host is unreachable, but still has the VM.
         Phase::Unknown
         | Phase::Pending
         | Phase::Creating
@@ -120,7 +120,7 @@ mod tests {
     }
 
     #[test]
-    fn a_machine_comes_back_as_it_was_wanted() {
+    fn machine_request_round_trips_through_a_vm() {
         let many = |count: usize| (0..count).map(|n| (format!("l{n}"), String::new())).collect();
         for labels in [wanted().labels, many(LABELS_MAX), BTreeMap::new()] {
             let wanted = Wanted { labels, ..wanted() };
@@ -156,7 +156,7 @@ mod tests {
     }
 
     #[test]
-    fn user_data_go_along_whatever_they_are() {
+    fn text_and_binary_user_data_are_passed_on() {
         for (data, is_text) in [(&b"#cloud-config"[..], true), (b"", true), (b"\x1f\x8b", false)] {
             let spec = spec(&Wanted { user_data: data.to_vec(), ..wanted() }).unwrap();
             let sent = if is_text { spec.user_data.as_bytes() } else { &spec.user_data_bytes };
@@ -168,7 +168,7 @@ mod tests {
     }
 
     #[test]
-    fn a_vm_of_a_silent_host_is_not_gone() {
+    fn vm_on_an_unreachable_host_counts_as_changing() {
         let check = |phase: &str, is_given_up: bool, expected: State, cause: Option<Cause>| {
             let (phase, message) = (phase.to_owned(), "why".to_owned());
             let machine = machine(v1::Vm { phase, message, ..Default::default() }, is_given_up);

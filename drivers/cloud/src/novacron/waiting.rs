@@ -1,4 +1,4 @@
-//! VMs that no host of the other cluster takes. It goes on looking for one; who rents would rather look elsewhere.
+//! Times out VMs that the other cluster cannot place. It would keep trying, but our cluster should try elsewhere.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -9,11 +9,11 @@ use std::{
 use client::v1;
 use tokio::time::Instant;
 
-/// How long a host is waited for.
+/// Timeout for placement.
 const PATIENCE: Duration = Duration::from_secs(60);
 
-/// Since when VMs have been seen without a host. The clocks of two clusters may differ, so the VM's own time says nothing;
-/// a driver that has just started waits anew.
+/// When each VM was first seen without a host. The VM's own timestamp is not used, since the clusters' clocks may
+/// differ. A restarted driver starts counting again.
 #[derive(Default)]
 pub(super) struct Waiting(Mutex<BTreeMap<String, Instant>>);
 
@@ -32,7 +32,7 @@ impl Waiting {
         since.entry(vm.id.clone()).or_insert_with(Instant::now).elapsed() >= PATIENCE
     }
 
-    /// Forgets the VMs that are not among these, which are all.
+    /// Forgets VMs that are missing from this complete listing.
     pub(super) fn keep(&self, vms: &[v1::Vm]) {
         let there: BTreeSet<&str> = vms.iter().map(|vm| vm.id.as_str()).collect();
         self.since().retain(|vm, _| there.contains(vm.as_str()));
@@ -54,7 +54,7 @@ mod tests {
         let later = tokio::time::advance;
         check("pending", "", false);
         later(PATIENCE).await;
-        // Nobody has looked for a host yet.
+        // The timer starts only now: without a message, placement had not been tried.
         check("pending", "full", false);
         later(PATIENCE - Duration::from_secs(1)).await;
         check("pending", "full", false);

@@ -1,4 +1,4 @@
-//! Servers that were in the project before: they stay as they are, and get the metadata of a machine of ours.
+//! Adoption of existing OpenStack servers. Only their metadata changes.
 
 use std::collections::BTreeMap;
 
@@ -20,7 +20,7 @@ impl Adopting for OpenStack {
         Ok(self.server(id).await?.examined())
     }
 
-    /// nova adds metadata to what there is, and compares nothing before.
+    /// nova merges the metadata, and has no conditional write.
     async fn mark(&self, id: &str, key: &Key) -> Result<(), DriverError> {
         let machine = self.machine(id).await?;
         if !key.may_mark(&machine.name, machine.key)? {

@@ -1,4 +1,4 @@
-//! What the answers of OpenStack's services mean.
+//! Classifies the responses of OpenStack's services.
 
 use std::collections::BTreeMap;
 
@@ -7,24 +7,24 @@ use serde::{Deserialize, de::DeserializeOwned};
 
 use crate::http::Answer;
 
-/// What nova says where the status does not tell: a full quota is as forbidden (403) as a missing right.
+/// nova's messages for errors that the status does not distinguish: both a full quota and a missing permission are 403.
 const MEANINGS: [(&str, ErrorKind); 6] = [
     ("Quota exceeded", ErrorKind::Quota),
     ("over a limit", ErrorKind::Quota),
     ("Maximum number of", ErrorKind::Quota),
     ("No valid host", ErrorKind::Capacity),
     ("Multiple possible networks", ErrorKind::Permanent),
-    // It has, but nova is still busy with the confirmation.
+    // It was resized, but nova is still busy with the confirmation.
     ("has not been resized", ErrorKind::Conflict),
 ];
 
-/// The services agree on this much: `{"badRequest": {"message": …}}`.
+/// The error format that all services share: `{"badRequest": {"message": …}}`.
 #[derive(Deserialize)]
 struct Refusal {
     message: String,
 }
 
-/// Makes a refusal an error.
+/// Passes a successful response through, and converts any other into an error.
 pub(super) fn accepted(answer: Answer, changes: bool) -> Result<Answer, DriverError> {
     if answer.status < 300 {
         return Ok(answer);
@@ -35,15 +35,15 @@ pub(super) fn accepted(answer: Answer, changes: bool) -> Result<Answer, DriverEr
     let meaning = MEANINGS.iter().find(|(text, _)| message.contains(text));
     let meaning = meaning.map(|(_, kind)| (message.as_str(), *kind));
     let error = answer.refusal(changes, meaning.as_slice(), &message, "");
-    // nova names the right that is missing. The credentials are good, and other VMs need other rights: the provider stays
-    // open.
+    // A permission is missing. That is not `Auth`, which disables the provider: the credentials are valid, and other
+    // VMs may not need it.
     if changes && answer.status == 403 && error.kind == ErrorKind::Auth {
         return Err(DriverError::new(ErrorKind::Permanent, error.message));
     }
     Err(error)
 }
 
-/// Reads what was asked for.
+/// Parses a JSON response.
 pub(super) fn parse<T: DeserializeOwned>(answer: &Answer, changes: bool) -> Result<T, DriverError> {
     let unclear =
         |error| answer.refusal(changes, &[], "", &format!("what cannot be read ({error})"));
@@ -58,7 +58,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_missing_right_closes_the_provider_only_if_nothing_can_be_read() {
+    fn missing_permission_is_an_auth_error_only_for_reads() {
         let policy = "Policy doesn't allow os_compute_api:servers:stop to be performed.";
         for (status, message, changes, expected) in [
             (403, policy, true, ErrorKind::Permanent),

@@ -1,4 +1,4 @@
-//! Requests to nova, neutron and glance: one thing, a whole list, an action.
+//! Requests to nova, neutron and glance: reads, lists and actions.
 
 use drivers::{DriverError, ErrorKind};
 use http::Method;
@@ -12,7 +12,7 @@ use tokio::time::Instant;
 use super::{answer, session::Session};
 use crate::http::Answer;
 
-/// The most pages that a list may have. nova gives 1,000 servers or flavors at once, unless its operator says less.
+/// The most pages that a list may have. nova's default page has 1,000 servers or flavors.
 const PAGES_MAX: usize = 1000;
 
 /// A service of a cloud.
@@ -29,10 +29,10 @@ pub(super) struct Call {
     pub(super) name: &'static str,
     pub(super) service: Service,
     pub(super) method: Method,
-    /// Behind the service's URL.
+    /// Relative to the service's URL.
     pub(super) path: String,
     pub(super) body: Option<Value>,
-    /// If it changes something, since when that is wanted.
+    /// For a change, when the driver began it. Its deadline counts from then.
     pub(super) changes: Option<Instant>,
 }
 
@@ -40,13 +40,13 @@ pub(super) struct Call {
 struct Page<T> {
     #[serde(alias = "servers", alias = "flavors")]
     items: Vec<T>,
-    /// There when more follows. The URL in it may lead past a proxy, and is not used.
+    /// Present if more pages follow. Its URL may bypass a proxy, and is not used.
     #[serde(default, alias = "servers_links", alias = "flavors_links")]
     next: Vec<IgnoredAny>,
 }
 
 impl Session {
-    /// Asks for something.
+    /// Gets and parses one resource.
     pub(super) async fn get<T: DeserializeOwned>(
         &self,
         name: &'static str,
@@ -89,7 +89,7 @@ impl Session {
         Err(DriverError::new(ErrorKind::Protocol, format!("nova's answers to {name} do not end")))
     }
 
-    /// Has nova do something with a server.
+    /// Runs an action on a server.
     pub(super) async fn act(
         &self,
         name: &'static str,

@@ -1,4 +1,4 @@
-//! What opens an account, from the files that OpenStack hands out: `clouds.yaml`, and `openrc` for shells.
+//! Parses OpenStack credentials from `clouds.yaml` or an `openrc` script.
 
 use std::collections::BTreeMap;
 
@@ -7,14 +7,14 @@ use serde::Deserialize;
 use super::openrc;
 use crate::{Credentials, Problem, Secret};
 
-/// The field with the network that machines get, its name or id. It is empty when nova is to choose.
+/// The field with the name or id of the network for new machines. If it is empty, nova chooses.
 pub(super) const NETWORK: &str = "network";
 
-/// What a file says, under the names that `clouds.yaml` has below `auth`.
+/// A parsed file. Fields are named as under `auth` in `clouds.yaml`.
 pub(super) struct Found {
     pub(super) fields: BTreeMap<String, String>,
     pub(super) region: Option<String>,
-    /// How the file spells a field.
+    /// Converts a field's name to the file's spelling, for errors.
     pub(super) spell: fn(&str) -> String,
 }
 
@@ -86,7 +86,7 @@ fn choose(mut clouds: BTreeMap<String, Entry>, profile: &str) -> Result<Entry, P
     }
 }
 
-/// Refuses what no token can be asked for with.
+/// Checks that the fields suffice to request a token.
 fn check(found: &Found) -> Result<(), Problem> {
     let field = |name: &str| found.fields.get(name).map_or("", String::as_str);
     let has = |name: &str| !field(name).is_empty();
@@ -142,7 +142,7 @@ mod tests {
         "clouds: {a: {auth_type: v3token, auth: {auth_url: 'https://a', token: hunter2}}}";
     const OPENRC: &str = "#!/usr/bin/env bash\n# hunter2\nexport OS_AUTH_URL=https://one.example/v3\nexport OS_PROJECT_NAME=\"shop\"\nif [ -z \"$OS_REGION_NAME\" ]; then unset OS_REGION_NAME; fi\nexport OS_USERNAME='ann'   # a comment\nexport OS_PASSWORD=PASSWORD\nexport OS_REGION_NAME=\"north\"\n";
 
-    /// What is read as the password, or the problem. Every file is tried with both ends of lines.
+    /// Checks the parsed password or the error, with both LF and CRLF.
     fn check(text: &str, profile: &str, expected: Result<&str, &str>) {
         for text in [text.to_owned(), text.replace('\n', "\r\n")] {
             let read = read(&text, profile);

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use domain::region::Offer;
 use serde::Deserialize;
 
-/// What nova says of a flavor.
+/// A flavor, as nova returns it.
 #[derive(Clone, Deserialize)]
 pub(super) struct Flavor {
     pub(super) id: String,
@@ -17,20 +17,21 @@ pub(super) struct Flavor {
     pub(super) disk: u32,
     #[serde(default, rename = "OS-FLV-DISABLED:disabled")]
     is_disabled: bool,
-    /// What hosts must have. Not everybody may see it.
+    /// Requirements on hosts. Policy may hide them.
     #[serde(default)]
     extra_specs: BTreeMap<String, String>,
 }
 
 impl Flavor {
-    /// The flavor as an offer, unless nobody gets it.
+    /// Returns the offer, unless the flavor is disabled.
     pub(super) fn offer(&self) -> Option<Offer> {
         // Operators say it as `trait:COMPUTE_ARCH_AARCH64=required` or `capabilities:cpu_info:arch=aarch64`.
         let arm = self.extra_specs.iter().any(|(name, value)| {
             (name.ends_with("ARCH_AARCH64") && value == "required") || value.ends_with("aarch64")
         });
         Some(Offer {
-            // OpenStack has no prices, and 0 is never chosen. This price puts the smallest first, until somebody sets another.
+            // OpenStack has no prices, and a price of 0 is never chosen. This nominal one puts the smallest flavor
+            // first, until an admin sets another.
             price_micros_per_hour: u64::from(self.vcpus) + u64::from(self.ram.div_ceil(1024)),
             machine: self.name.clone(),
             vcpus: self.vcpus,

@@ -1,7 +1,7 @@
-//! Images at glance. A disk is uploaded once, whoever asks and whatever breaks off.
+//! Uploads images to glance. Each disk is uploaded once, even with retries and concurrent callers.
 //!
-//! An image has the disk's SHA-256 before it has its bytes, so that everybody finds it. Glance takes bytes from one caller at
-//! a time, and keeps none of an upload that breaks off: the image then waits for the next one.
+//! An image is created with the disk's SHA-256 before its data is uploaded, so every caller finds it. Glance accepts
+//! one upload at a time and discards an interrupted one, after which the image can be uploaded again.
 
 use async_trait::async_trait;
 use domain::image::File;
@@ -21,13 +21,13 @@ use crate::{
     http::{Content, Upload},
 };
 
-/// The property that OpenStack's own client gives to the images that it uploads. Theirs are found too.
+/// The property that OpenStack's own client sets on uploads, so its images are found too.
 const SHA256: &str = "owner_specified.openstack.sha256";
 
-/// The size of a volume that nobody has chosen, GiB. An image may need more.
+/// Default volume size, GiB. An image may need more.
 const VOLUME_GIB: u32 = 20;
 
-/// What an image needs of a disk.
+/// An image's disk requirements.
 #[derive(Deserialize)]
 struct Needs {
     /// GiB.
@@ -35,7 +35,7 @@ struct Needs {
     min_disk: u32,
     /// Bytes; not known of every image.
     virtual_size: Option<u64>,
-    /// That of the file, bytes.
+    /// File size, bytes.
     size: Option<u64>,
 }
 
@@ -70,7 +70,7 @@ impl Images for OpenStack {
             Some(image) => image,
             None => {
                 let made = self.make_image(name, disk).await?;
-                // Another node may have made one at the same time. Both go on with the older one.
+                // Another node may have created one concurrently. Both continue with the older one.
                 self.image_of(disk).await?.unwrap_or(made)
             }
         };
@@ -96,7 +96,7 @@ impl Images for OpenStack {
 }
 
 impl OpenStack {
-    /// The size of a volume for an image, GiB, if nobody has chosen one.
+    /// Returns the default volume size for an image, GiB.
     pub(super) async fn volume_gib(&self, image: &str) -> Result<u32, DriverError> {
         let mut kept = self.volumes.lock().await;
         if let Some(gib) = kept.get(image) {
@@ -116,7 +116,8 @@ impl OpenStack {
         Ok(gib)
     }
 
-    /// The project's own image of a disk, the oldest if there are several: anybody may share one that claims to be it.
+    /// Finds the project's own image of a disk: an active one if possible, then the oldest. Shared images are ignored,
+    /// since any project can claim any hash.
     async fn image_of(&self, disk: &File) -> Result<Option<Image>, DriverError> {
         let owner = self.session.token().await?.project.clone();
         let path = format!("/images?owner={owner}&{SHA256}={}&sort=created_at:asc", disk.sha256);

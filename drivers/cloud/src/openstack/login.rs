@@ -1,4 +1,4 @@
-//! What Keystone is asked for a token with, and what the token says.
+//! Keystone's token requests and responses.
 
 use std::time::Duration;
 
@@ -12,7 +12,7 @@ use crate::Credentials;
 /// Assumed if Keystone's times cannot be parsed.
 const DEFAULT_LIFETIME: Duration = Duration::from_secs(600);
 
-/// The request for a token. With an unscoped one nothing can be done; Keystone gives it to whoever it knows.
+/// Builds a token request. An unscoped token permits nothing, and Keystone issues it to any valid user.
 pub(super) fn request(credentials: &Credentials, is_scoped: bool) -> Value {
     let field = |name| credentials.field(name);
     if is_application(credentials) {
@@ -63,7 +63,7 @@ pub(super) struct Issued {
     pub(super) token: Grant,
 }
 
-/// What a token says.
+/// The contents of a token.
 #[derive(Deserialize)]
 pub(super) struct Grant {
     issued_at: String,
@@ -92,7 +92,7 @@ struct Endpoint {
 }
 
 impl Grant {
-    /// The token's lifetime. Both times are Keystone's, so that it does not matter what time it is here.
+    /// Returns the token's lifetime. Both timestamps are Keystone's, so clock skew does not matter.
     pub(super) fn lifetime(&self) -> Duration {
         let time = |text: &str| text.parse::<Timestamp>().ok();
         let times = time(&self.expires_at).zip(time(&self.issued_at));
@@ -123,7 +123,7 @@ impl Grant {
             );
             DriverError::new(ErrorKind::Permanent, message)
         })?;
-        // Some catalogues name the service, others its version, or the project too.
+        // Catalogue URLs may or may not include the version and the project.
         Ok(if url.contains("/v2") { url.to_owned() } else { format!("{url}/{version}") })
     }
 }
@@ -134,7 +134,7 @@ mod tests {
     use crate::Secret;
 
     #[test]
-    fn a_token_is_asked_for_as_the_credentials_say() {
+    fn token_request_matches_the_kind_of_credentials() {
         for (fields, expected) in [
             (
                 "username=ann password=pw project_name=shop project_domain_name=eu",

@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 
 use super::{call::Service, session::Session};
 
-/// How a person says which one it is.
+/// Advice on how to select a network.
 const REMEDY: &str =
     "name one in clouds.yaml, beside `auth`: `networks: [{name: NAME, default_interface: true}]`";
 
@@ -21,8 +21,8 @@ struct Network {
     name: String,
 }
 
-/// The one called `wanted`, by its name or id. Without that nova takes the project's only one, makes one if it may, and
-/// refuses to choose between several.
+/// Selects the network with the name or id `wanted`. If that is empty, nova uses the project's only network, creates
+/// one if it may, or refuses if there are several.
 pub(super) async fn choose(session: &Session, wanted: &str) -> Result<Value, DriverError> {
     if wanted.is_empty() {
         return Ok("auto".into());

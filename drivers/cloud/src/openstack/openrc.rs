@@ -1,4 +1,4 @@
-//! An `openrc` file: the shell script with `export OS_…=…` that OpenStack's dashboard hands out. It is read, never run.
+//! Parses an `openrc` file, the script of `export OS_…=…` lines from OpenStack's dashboard. It is never executed.
 
 use std::{collections::BTreeMap, iter::Peekable, str::Chars};
 
@@ -27,14 +27,14 @@ fn spell(field: &str) -> String {
     format!("OS_{}", field.to_ascii_uppercase())
 }
 
-/// The variable that a line sets, without `OS_`, and what stands behind the `=`.
+/// Splits an assignment into the variable's name, without `OS_`, and its raw value.
 fn assignment(line: &str) -> Option<(&str, &str)> {
     let line = line.trim();
     let line = line.strip_prefix("export ").unwrap_or(line).trim_start();
     line.strip_prefix("OS_")?.split_once('=')
 }
 
-/// One word, as a shell reads it.
+/// Parses one word with shell quoting.
 fn unquote(text: &str) -> Result<String, &'static str> {
     let (mut word, mut rest) = (String::new(), text.chars().peekable());
     while let Some(sign) = rest.next_if(|sign| !sign.is_whitespace() && *sign != ';') {
@@ -63,14 +63,14 @@ fn quoted(word: &mut String, rest: &mut Peekable<Chars>) -> Result<(), &'static 
     loop {
         match rest.next().ok_or(OPEN)? {
             '"' => return Ok(()),
-            // Before any other sign it stands for itself.
+            // Before any other character, a backslash is literal.
             '\\' => word.push(rest.next_if(|sign| "\"\\$`".contains(*sign)).unwrap_or('\\')),
             sign => word.push(plain(sign)?),
         }
     }
 }
 
-/// A sign that means itself. `$` and a backquote stand for what only a shell knows, such as a password that it asks for.
+/// Accepts a literal character. Refuses `$` and backquotes, which only a shell can expand, as for a password prompt.
 fn plain(sign: char) -> Result<char, &'static str> {
     if matches!(sign, '$' | '`') {
         return Err(

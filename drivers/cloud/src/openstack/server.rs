@@ -7,12 +7,12 @@ use serde::Deserialize;
 
 use crate::{Cause, Examined, Key, Machine, Reason, State};
 
-/// What nova says of a server.
+/// A server, as nova returns it.
 #[derive(Deserialize)]
 pub(super) struct Server {
     pub(super) id: String,
     status: String,
-    /// These are missing while the database cannot be reached that has them: the status is `UNKNOWN` then.
+    /// These fields are missing while the server's cell database is unreachable. The status is then `UNKNOWN`.
     #[serde(default)]
     name: String,
     #[serde(default)]
@@ -20,7 +20,7 @@ pub(super) struct Server {
     #[serde(default)]
     addresses: BTreeMap<String, Vec<Address>>,
     flavor: Option<Flavor>,
-    /// An object, or an empty text if it boots from a volume.
+    /// An object, or an empty string if it boots from a volume.
     #[serde(default)]
     image: serde_json::Value,
     #[serde(rename = "OS-EXT-AZ:availability_zone")]
@@ -65,7 +65,7 @@ struct Fault {
 }
 
 impl Fault {
-    /// nova gives no code that tells a full cloud from other failures.
+    /// Classifies by message, since nova has no code for lack of capacity.
     fn reason(self) -> Reason {
         let text = self.message.to_ascii_lowercase();
         let cause = if text.contains("quota") {
@@ -80,7 +80,7 @@ impl Fault {
     }
 }
 
-/// nova's number for a guest that is shut down.
+/// nova's power state for a guest that is shut down.
 const SHUT_DOWN: u8 = 4;
 
 impl Server {
@@ -93,7 +93,7 @@ impl Server {
         }
         let state = self.state();
         let key = Key::read(|name| self.metadata.get(name).map(String::as_str));
-        // A type that is not confirmed is none: whoever wants it asks for it again, and that confirms it.
+        // Report no type for an unconfirmed resize, so that the caller repeats the resize, which confirms it.
         let flavor = self.flavor.filter(|_| self.status != "VERIFY_RESIZE");
         let on_flavors_disk = flavor.as_ref().filter(|_| self.image.is_object());
         let disk_mib = on_flavors_disk.map_or(0, |flavor| flavor.disk.saturating_mul(1024));
@@ -114,7 +114,7 @@ impl Server {
         })
     }
 
-    /// What matters to whoever adopts it.
+    /// Extracts the properties that matter for adoption.
     pub(super) fn examined(&self) -> Examined {
         let kept = self.volumes.iter().filter(|volume| !volume.delete_on_termination);
         let kept = kept.map(|it| format!("volume {}: it stays after the VM is deleted", it.id));
@@ -126,7 +126,7 @@ impl Server {
     fn state(&self) -> State {
         match (self.status.as_str(), self.task.as_deref()) {
             ("DELETED" | "SOFT_DELETED", _) => State::Ended,
-            // Guests execute while their host changes, and while their disk is copied to an image.
+            // Guests keep running during a live migration or a snapshot.
             ("MIGRATING", _) => State::Running,
             (_, Some(task)) if !task.starts_with("image_") => State::Changing,
             ("ERROR", _) => State::Broken,
@@ -209,7 +209,7 @@ mod tests {
     }
 
     #[test]
-    fn a_server_of_which_nothing_is_known_fails_the_listing() {
+    fn server_with_unknown_status_fails_the_listing() {
         let one: Server =
             serde_json::from_value(json!({ "id": "1", "status": "UNKNOWN" })).unwrap();
         assert_eq!(one.machine().unwrap_err().kind, ErrorKind::Transient);

@@ -1,4 +1,4 @@
-//! A session with a cloud: the token that Keystone gives for the credentials, and requests to the services with it.
+//! Authenticated requests to OpenStack's services, with a token from Keystone.
 
 use std::{sync::Arc, time::Duration};
 
@@ -19,7 +19,7 @@ use crate::{
 /// be reached.
 const COMPUTE_VERSION: &str = "compute 2.79";
 
-/// A session, renewed when it has to be.
+/// A client that renews its token as needed.
 pub(super) struct Session {
     http: Http,
     credentials: Credentials,
@@ -29,7 +29,7 @@ pub(super) struct Session {
     login: Login<Token>,
 }
 
-/// What requests are made with.
+/// An access token, and the service URLs from its catalogue.
 pub(super) struct Token {
     id: Secret,
     /// The id of the project that it is for.
@@ -86,7 +86,7 @@ impl Session {
             401 => return Err(self.explain().await),
             300 | 404 => {
                 let message = "auth_url does not lead to version 3 of Keystone: see `openstack catalog show identity`";
-                // A proxy before Keystone answers 404, too, while it has no route.
+                // A proxy in front of Keystone also returns 404 while it has no route.
                 let is_proxy = answer.status == 404;
                 let kind = if is_proxy { ErrorKind::Transient } else { ErrorKind::Permanent };
                 return Err(DriverError::new(kind, message));
@@ -116,7 +116,8 @@ impl Session {
         self.http.send(request).await
     }
 
-    /// Why there is no token. Keystone does not say; but who gets one for no project has the right password.
+    /// Diagnoses a refused login, for which Keystone gives no reason. If an unscoped login works, the password is
+    /// right.
     async fn explain(&self) -> DriverError {
         let message = if login::is_application(&self.credentials) {
             "Keystone refuses the application credential: it has expired, was deleted, or has another secret; create a new one"
@@ -168,7 +169,7 @@ mod tests {
 
     use super::*;
 
-    /// A cloud that expects these requests, and answers each with a status.
+    /// A mock cloud that expects these requests in order, and responds to each with its status.
     async fn cloud(listener: TcpListener, expected: Vec<(&str, u16)>) {
         let url = format!("http://{}", listener.local_addr().unwrap());
         let endpoint = json!([{ "interface": "public", "region_id": "north", "url": url }]);
@@ -200,7 +201,7 @@ mod tests {
         }
     }
 
-    /// Asks for a server so often; the last answer is what is expected.
+    /// Requests a server `asked` times, and checks the last result.
     async fn check(
         (asked, changes): (usize, Option<Instant>),
         expected: Vec<(&str, u16)>,
@@ -231,20 +232,20 @@ mod tests {
     const ASK: &str = "GET /v2.1/servers/1 ";
 
     #[tokio::test]
-    async fn a_token_is_renewed_when_it_has_to_be_and_no_more() {
+    async fn token_is_renewed_only_when_needed() {
         let auth = |message| Some((ErrorKind::Auth, message));
         let (once, often) = ((1, None), (3, None));
         check(often, vec![(LOGIN, 201), (ASK, 200), (ASK, 200), (ASK, 200)], None).await;
         check(once, vec![(LOGIN, 201), (ASK, 401), (LOGIN, 201), (ASK, 200)], None).await;
         let refused = vec![(LOGIN, 201), (ASK, 401), (LOGIN, 201), (ASK, 401)];
         check(once, refused, auth("the clocks of the cloud's own servers")).await;
-        // Whoever is refused does not try again at once.
+        // A refused login is cached, not retried at once.
         check(often, vec![(LOGIN, 401), (LOGIN, 201)], auth("not in this project")).await;
         check(often, vec![(LOGIN, 401), (LOGIN, 401)], auth("refuses the user")).await;
     }
 
     #[tokio::test]
-    async fn a_change_that_has_waited_is_not_made() {
+    async fn change_past_its_deadline_is_not_sent() {
         let since = Instant::now().checked_sub(CHANGE_DELAY_MAX * 2);
         let problem = Some((ErrorKind::Transient, "asked for the change again"));
         check((1, since), vec![(LOGIN, 201)], problem).await;

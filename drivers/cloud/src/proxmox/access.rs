@@ -1,7 +1,7 @@
-//! What opens a cluster: an API token, the cluster's address, and whose certificates count there.
+//! Parses Proxmox VE credentials: an API token, the cluster's address, and the trusted certificates.
 //!
-//! Proxmox VE hands out no file. So each part is known by its form, wherever it stands in what a person has saved: the
-//! output of `pveum user token add`, and the cluster's own `pve-root-ca.pem`.
+//! Proxmox VE has no credentials file. Each part is recognized by its form, anywhere in the text that the user saved,
+//! such as the output of `pveum user token add` and the cluster's `pve-root-ca.pem`.
 
 use std::collections::BTreeSet;
 
@@ -15,12 +15,12 @@ use crate::{Credentials, Problem, Secret};
 
 /// The field with the token: `USER@REALM!TOKENID=UUID`.
 pub(super) const TOKEN: &str = "token";
-/// The field with the certificates of authorities, each DER in Base64.
+/// The field with the CA certificates, each DER in Base64.
 pub(super) const AUTHORITIES: &str = "authorities";
 /// The field with the fingerprints of the servers' certificates.
 pub(super) const FINGERPRINTS: &str = "fingerprints";
 
-/// Reads whatever has a token in it.
+/// Parses any text that contains a token.
 pub(crate) fn read(text: &str, profile: &str) -> Result<Credentials, Problem> {
     if !profile.is_empty() {
         return Err(Problem("the file has no profiles; leave out the profile".to_owned()));
@@ -49,7 +49,7 @@ pub(crate) fn read(text: &str, profile: &str) -> Result<Credentials, Problem> {
     })
 }
 
-/// What stands between words: in lines, tables, JSON and assignments.
+/// Whether a character separates words in plain text, tables, JSON or assignments.
 fn is_between(letter: char) -> bool {
     letter.is_whitespace() || "=,;|│\"'{}".contains(letter)
 }
@@ -77,7 +77,7 @@ fn only<'a>(mut found: impl Iterator<Item = &'a str>, what: &str) -> Result<&'a 
     }
 }
 
-/// Where the API is: the beginning of any address that a browser shows.
+/// Returns the API's origin, from any URL of the web interface.
 pub(super) fn origin(endpoint: &str) -> Result<String, Problem> {
     if endpoint.is_empty() {
         let message = "endpoint: name the address of a node, such as https://pve1.example:8006";
@@ -137,7 +137,7 @@ mod tests {
     }
 
     #[test]
-    fn the_api_is_where_the_browser_is() {
+    fn api_origin_is_taken_from_a_browser_url() {
         for (endpoint, expected) in [
             ("https://pve1.example:8006", Some("https://pve1.example:8006")),
             ("https://pve1.example:8006/#v1:0:18:4", Some("https://pve1.example:8006")),

@@ -1,4 +1,4 @@
-//! VMs that were in Proxmox VE before: they stay as they are, and get the tags of a machine of ours.
+//! Adoption of existing Proxmox VE VMs. Only their tags change.
 
 use async_trait::async_trait;
 use drivers::DriverError;
@@ -22,7 +22,7 @@ impl Adopting for Proxmox {
         Ok(read(&self.config(&guest.node, guest.vmid).await?))
     }
 
-    /// Proxmox VE refuses the new tags if the configuration has changed since it was read.
+    /// Writes conditionally on the configuration's digest.
     async fn mark(&self, id: &str, key: &Key) -> Result<(), DriverError> {
         let guest = self.find(id).await?;
         let config = self.config(&guest.node, guest.vmid).await?;
@@ -33,18 +33,18 @@ impl Adopting for Proxmox {
     }
 }
 
-/// All tags that a VM is to have with this key; none if it has them.
+/// Returns the VM's tags with the key added; none if it has the key already.
 fn marked(guest: &Guest, old: &str, key: &Key) -> Result<Option<String>, DriverError> {
     let its = read_key(old).and_then(|its| its.unless_copied(|its| number_of(its) == guest.vmid));
     if !key.may_mark(&guest.name, its)? {
         return Ok(None);
     }
-    // A copy has those of its origin.
+    // Drops the key that a copy has inherited.
     let others = without_key(old).map(str::to_owned);
     Ok(Some(others.chain([tags(key)]).collect::<Vec<_>>().join(";")))
 }
 
-/// What the options of a VM mean for whoever adopts it.
+/// Extracts the properties that matter for adoption from a VM's configuration.
 fn read(config: &Config) -> Examined {
     let system = disk::of_system(config);
     let disk_mib = system.and_then(|(_, size)| size).unwrap_or_default();
@@ -86,7 +86,7 @@ mod tests {
     use crate::adopting::adopt;
 
     #[test]
-    fn what_matters_to_the_vm_is_told() {
+    fn examination_reports_lost_features_and_obstacles() {
         for (config, disk_mib, protected, lost, obstacles) in [
             (json!({ "scsi0": "a:b,size=3G", "boot": "order=scsi0;net0" }), 3072, false, 0, 0),
             (json!({ "scsi0": "a:b,size=3G", "ide2": "none,media=cdrom" }), 3072, false, 0, 0),
@@ -112,7 +112,7 @@ mod tests {
         };
         let (rented, adopted) = (VmId::from_untyped_uuid(Uuid::from_u128(2)), adopt("100"));
         let (origin, own) = (key(rented, 7), key(adopted, 8));
-        // What tags it has, its number, and whether it is marked; none when it is refused.
+        // The existing tags, the VM's number, and whether it gets new tags (none: refused).
         for (has, vmid, expected) in [
             (String::new(), 100, Some(true)),
             (tags(&origin), 100, Some(true)),

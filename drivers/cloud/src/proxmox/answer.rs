@@ -1,4 +1,4 @@
-//! What the answers of Proxmox VE mean. Most refusals have the status 500, and only their text tells one from the other.
+//! Classifies Proxmox VE's responses. Most errors have status 500, and differ only in their message.
 
 use std::collections::BTreeMap;
 
@@ -8,17 +8,17 @@ use serde_json::Value;
 
 use crate::http::Answer;
 
-/// What the texts say, in small letters; the first that fits counts.
+/// Message fragments in lower case. The first match wins.
 const MEANINGS: [(&str, ErrorKind); 18] = [
     ("is locked", ErrorKind::Conflict),
     ("can't lock file", ErrorKind::Conflict),
     ("already exists", ErrorKind::Conflict),
     ("not running", ErrorKind::Conflict),
     ("is running - destroy failed", ErrorKind::Conflict),
-    // Somebody has changed the VM since it was read.
+    // The VM has changed since it was read.
     ("file change by other user", ErrorKind::Conflict),
     ("modified configuration", ErrorKind::Conflict),
-    // The VM is on another node by now: only a list of the whole cluster tells that there is none.
+    // The VM may have moved to another node. Only the cluster-wide list proves that it is missing.
     ("configuration file", ErrorKind::Transient),
     ("no quorum", ErrorKind::Transient),
     ("timeout", ErrorKind::Transient),
@@ -42,14 +42,14 @@ struct Told {
     message: String,
     #[serde(default)]
     status: u16,
-    /// What is wrong with single parameters.
+    /// Errors by parameter name.
     #[serde(default)]
     errors: BTreeMap<String, String>,
 }
 
-/// Takes out what was asked for, or makes a refusal an error.
+/// Returns a response's data, or converts its refusal into an error.
 pub(super) fn accepted(answer: &Answer, changes: bool) -> Result<Value, DriverError> {
-    // What refuses a token answers without a body.
+    // A refused token gets a response without a body.
     let Ok(told) = serde_json::from_slice::<Told>(&answer.body) else {
         return Err(answer.refusal(changes, &[], "", ""));
     };
@@ -61,7 +61,7 @@ pub(super) fn accepted(answer: &Answer, changes: bool) -> Result<Value, DriverEr
     Err(refused(told.status, &text, changes))
 }
 
-/// What a refusal with this status and text is.
+/// Classifies a refusal by its status and message.
 pub(super) fn refused(status: u16, text: &str, changes: bool) -> DriverError {
     let text = text.trim().replace('\n', " ");
     let small = text.to_ascii_lowercase();
@@ -69,7 +69,7 @@ pub(super) fn refused(status: u16, text: &str, changes: bool) -> DriverError {
     let kind = match (status, known) {
         (_, Some((_, kind))) => *kind,
         (401, None) => ErrorKind::Auth,
-        // It names the right that is missing. The token is good, and other VMs need other rights.
+        // Includes a missing privilege, which is not `Auth`: the token is valid, and other VMs may not need it.
         (..=500, None) if changes => ErrorKind::Permanent,
         (403, None) => ErrorKind::Auth,
         (..=500, None) => ErrorKind::Transient,
@@ -84,7 +84,8 @@ pub(super) fn refused(status: u16, text: &str, changes: bool) -> DriverError {
     DriverError::new(kind, format!("Proxmox VE answers: {text}{remedy}"))
 }
 
-/// Reads a number, which may be written as text. Yes is 1, and half a CPU of a container none.
+/// Deserializes a number, which may be a string or a boolean. Fractions, such as a container's half CPU, are rounded
+/// down.
 pub(super) fn number<'de, D: Deserializer<'de>>(from: D) -> Result<u64, D::Error> {
     let value = Value::deserialize(from)?;
     whole(&value).ok_or_else(|| D::Error::custom(format!("{value} is no whole number")))
@@ -110,7 +111,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_refusal_is_known_by_its_text() {
+    fn refusals_are_classified_by_message() {
         use ErrorKind::{Ambiguous, Auth, Capacity, Conflict, Permanent, Transient};
         for (status, text, changes, expected) in [
             (500, "VM 100 is locked (clone)\n", true, Conflict),
@@ -152,7 +153,7 @@ mod tests {
     }
 
     #[test]
-    fn a_token_may_be_refused_without_a_word() {
+    fn a_401_without_a_body_is_an_auth_error() {
         let answer = Answer { status: 401, headers: HeaderMap::new(), body: Vec::new() };
         assert_eq!(accepted(&answer, true).unwrap_err().kind, ErrorKind::Auth);
     }

@@ -37,8 +37,8 @@ impl Proxmox {
         let path = path(&guest.node, guest.vmid);
         self.expect_unprotected(&path, &id, &config).await?;
         self.power_off(&id).await?;
-        // Disks of its number that it does not name are left of a copy that broke off. With an adopted VM's number they may be
-        // another cluster's, on a storage that both use.
+        // Unreferenced disks with this number are leftovers of an interrupted clone. For an adopted VM they may instead
+        // belong to another cluster on shared storage.
         let all = if is_adopted(key.vm) { "0" } else { "1" };
         let fields = [("purge", "1".to_owned()), ("destroy-unreferenced-disks", all.to_owned())];
         let change = Change { name: "delete-vm", method: Method::DELETE, path, fields: &fields };

@@ -29,7 +29,7 @@ pub(super) fn has_seed(config: &Config) -> bool {
     config.keys().any(|name| is_drive(name) && option(config, name).contains("cloudinit"))
 }
 
-/// All others, by name.
+/// Returns the names of all disks except the boot disk.
 pub(super) fn of_data(config: &Config) -> impl Iterator<Item = &str> {
     let system = of_system(config).map(|(name, _)| name);
     disks(config).filter(move |name| Some(*name) != system)

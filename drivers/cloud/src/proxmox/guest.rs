@@ -5,7 +5,7 @@ use serde::Deserialize;
 use super::answer::number;
 use crate::{Cause, Key, Machine, Reason, State, Wanted, size::Size};
 
-/// What Proxmox VE says of a VM, and in the list of the whole cluster also of containers and nodes.
+/// A VM, as the API returns it. In the cluster-wide list it may also be a container or a node.
 #[derive(Clone, Deserialize)]
 pub(super) struct Guest {
     #[serde(default, rename = "type")]
@@ -62,13 +62,13 @@ impl Guest {
             ("running" | "paused", _) => State::Running,
             (_, "clone" | "create") => State::Changing,
             ("stopped", _) => State::Stopped,
-            // Its node does not answer. It may well run.
+            // Its node is unreachable, so it may be running.
             _ => State::Changing,
         }
     }
 }
 
-/// The key as tags. They have no `=`, and the notes of a VM begin with them too.
+/// Formats the key as tags, which cannot contain `=`. A VM's notes begin with them too.
 pub(super) fn tags(key: &Key) -> String {
     key.tags().map(|(name, value)| format!("{name}.{value}")).join(";")
 }
@@ -93,48 +93,48 @@ pub(super) fn read_key(text: &str) -> Option<Key> {
     Key::read(|name| words(text).find_map(|word| word.strip_prefix(name)?.strip_prefix('.')))
 }
 
-/// The first number that a VM of ours has. Those that Proxmox VE and people choose are smaller.
+/// The lowest number of our VMs. Proxmox VE and its users choose smaller ones.
 const FIRST: u64 = 100_000_000;
-/// How many there are. Proxmox VE has none above 999,999,999.
+/// The size of our range. Proxmox VE's highest number is 999,999,999.
 const COUNT: u64 = 900_000_000;
 
-/// The number of the VM that is rented under a key: whoever asks again asks for the same VM. If another one has it, the
-/// cluster places the VM anew, and that is another key.
+/// Derives the VM's number from a key, so that a retry targets the same VM. After a collision the cluster places the VM
+/// again, which gives a new key.
 pub(super) fn number_of(key: &Key) -> u64 {
     number_from(&key.to_string())
 }
 
-/// One of our numbers, which follows from hexadecimal digits.
+/// Maps hexadecimal digits to a number in our range.
 pub(super) fn number_from(digits: &str) -> u64 {
     u64::from_str_radix(&digits[..15], 16).unwrap_or_default() % COUNT + FIRST
 }
 
-/// Whether a VM has such a number.
+/// Whether a VM's number is in our range.
 pub(super) fn is_ours(vmid: u64) -> bool {
     vmid >= FIRST
 }
 
-/// In the notes of a VM as long as something of it is missing.
+/// Marks the notes of a VM until its creation is complete.
 const UNFINISHED: &str = "NovaCron is making this VM.";
 
-/// Whether these are the notes of a VM that is being made.
+/// Whether the notes mark the VM as unfinished.
 pub(super) fn is_unfinished(notes: &str) -> bool {
     notes.contains(UNFINISHED)
 }
 
-/// What people read in the notes of a VM that is being made.
+/// Returns the notes for a VM that is being created.
 pub(super) fn first_notes(wanted: &Wanted) -> String {
     format!("{}\n\n{UNFINISHED}", tags(&wanted.key).replace(';', " "))
 }
 
-/// What they read once it is done.
+/// Returns the notes for a finished VM.
 pub(super) fn notes(wanted: &Wanted) -> String {
     let key = tags(&wanted.key).replace(';', " ");
     format!("{key}\n\nNovaCron runs VM {} here. Change it there, not here.", wanted.name)
 }
 
-/// A VM without tags that nobody goes on with, and whose notes have a key. If it was never finished it is only what is left
-/// of a machine, and nobody may use it as one. Else a person has removed its tags.
+/// Converts an abandoned VM that has a key in its notes but no tags. If it was never finished, it is a leftover and
+/// must not be used. Otherwise a user has removed its tags.
 pub(super) fn given_up(machine: Machine, key: Key, notes: &str) -> Machine {
     let key = Some(key);
     if !is_unfinished(notes) {

@@ -1,10 +1,10 @@
-//! What there is in the whole cluster, from one list that all nodes share.
+//! The cluster-wide resource list, which all nodes share.
 
 use drivers::{DriverError, ErrorKind};
 
 use super::guest::Guest;
 
-/// Nodes, VMs and containers. What VMs do is some seconds old in it; which there are, where, and their tags are not.
+/// Nodes, VMs and containers. Power states lag by a few seconds; existence, location and tags are current.
 pub(super) struct Index(pub(super) Vec<Guest>);
 
 impl Index {
@@ -26,14 +26,14 @@ impl Index {
         self.0.iter().find(|it| it.kind == "qemu" && it.vmid == vmid)
     }
 
-    /// The template that an image is mapped to, by name or number. Disks that nodes do not share need a template on each node:
-    /// all of them have one name, and a node's own comes first.
+    /// Finds a template by name or number. Without shared storage each node has its own template of the same name, so
+    /// the one on `node` is preferred.
     pub(super) fn template(&self, called: &str, node: &str) -> Result<&Guest, DriverError> {
         let vms = || self.0.iter().filter(|it| it.kind == "qemu");
         let is_it = |it: &&Guest| it.name == called || it.vmid.to_string() == called;
         let found = vms().filter(|it| it.is_template()).filter(is_it);
         found.min_by_key(|it| it.node != node).ok_or_else(|| {
-            // Of a node that has told nothing for five minutes the list has only the numbers of its VMs.
+            // If a node has not reported for five minutes, the list has only the numbers of its VMs.
             if let Some(Guest { vmid, node, .. }) = vms().find(|it| it.name.is_empty()) {
                 let message = format!(
                     "Proxmox VE does not say whether VM {vmid} on node {node} is template {called}: check that the node is up, and \
@@ -77,7 +77,7 @@ mod tests {
             let found = index.template(called, node).map(|it| it.vmid).map_err(|error| error.kind);
             assert_eq!(found, expected.ok_or(ErrorKind::Permanent), "{called} {node}");
         }
-        // A node has told nothing for five minutes.
+        // A node has not reported for five minutes.
         let silent = json!({ "type": "qemu", "vmid": 9004, "node": "pve3", "status": "unknown" });
         index.0.push(serde_json::from_value(silent).unwrap());
         for (called, expected) in [

@@ -1,7 +1,7 @@
-//! A template becomes a machine in steps: it is copied, gets its size, disk and user data, is started, and gets its tags.
+//! Creates a machine in steps: clone the template, set size, disk and user data, start, and tag.
 //!
-//! The tags come last, so that a machine is listed as ours only when all of it is done. Whoever was interrupted asks again and
-//! goes on: the copy is found by its number, and its notes say whose it is since it was asked for.
+//! The tags come last, so a machine is listed as ours only when it is complete. A retry resumes: it finds the clone by
+//! its number, and the notes hold the key from the first step on.
 
 use std::time::Duration;
 
@@ -19,8 +19,7 @@ use super::{
 };
 use crate::{Wanted, size::Size};
 
-/// How long all steps may take together; then whoever wants the machine asks again. Requests that change something are given
-/// up after 45 s.
+/// Timeout for all steps together, after which the caller retries. Below the 45 s timeout of a change.
 const PATIENCE: Duration = Duration::from_secs(40);
 
 pub(super) fn size(machine: &str) -> Result<Size, DriverError> {
@@ -34,11 +33,11 @@ pub(super) fn size(machine: &str) -> Result<Size, DriverError> {
 pub(super) fn size_options(size: Size, config: &Config) -> Vec<(&'static str, String)> {
     let (cores, memory) = (size.vcpus.to_string(), size.memory_mib.to_string());
     let mut options = vec![("sockets", "1".to_owned()), ("cores", cores), ("memory", memory)];
-    // It limits how many of the cores are plugged in.
+    // `vcpus` limits how many of the cores are plugged in.
     if config.contains_key("vcpus") {
         options.push(("delete", "vcpus".to_owned()));
     }
-    // Proxmox VE may shrink the guest to this much memory, and refuses a VM with less.
+    // `balloon` is the guest's minimum memory, and Proxmox VE refuses a VM with less than that.
     if number(config, "balloon") > 0 {
         options.push(("balloon", "0".to_owned()));
     }
@@ -51,12 +50,12 @@ pub(super) fn path(node: &str, vmid: u64) -> String {
 }
 
 impl Proxmox {
-    /// Has a machine made, or what is missing of it.
+    /// Creates a machine, or finishes an interrupted creation.
     pub(super) async fn make(&self, wanted: &Wanted) -> Result<(), DriverError> {
         let until = Instant::now() + PATIENCE;
         let size = size(&wanted.machine)?;
         let mut options = seed::options(&wanted.user_data)?;
-        // It starts with its node again.
+        // Start it again when its node boots.
         options.push(("onboot", "1".to_owned()));
         // A clone inherits the protection of its template, and could not be deleted.
         options.push(("protection", "0".to_owned()));
@@ -73,7 +72,7 @@ impl Proxmox {
         self.complete(wanted, &node, size, options, until).await.map_err(begun)
     }
 
-    /// Does what is still missing of a machine that was copied.
+    /// Runs the steps after cloning, unless the VM is tagged already.
     async fn complete(
         &self,
         wanted: &Wanted,
@@ -96,7 +95,7 @@ impl Proxmox {
         self.set(&path, &done).await
     }
 
-    /// Copies the template. The copy shares its data with the template where the storage can do that.
+    /// Clones the template: a linked clone where the storage supports it, else a full one.
     async fn copy(
         &self,
         wanted: &Wanted,
@@ -144,7 +143,7 @@ impl Proxmox {
         self.session.change(change).await.map(drop)
     }
 
-    /// Makes the system's disk as large as is wanted. It never shrinks.
+    /// Grows the boot disk to `disk_mib`. Never shrinks it.
     async fn grow(
         &self,
         path: &str,
@@ -173,7 +172,7 @@ impl Proxmox {
     }
 }
 
-/// A step that failed after the copy: there is a machine, though the step itself was not done.
+/// Makes a retryable error after cloning `Ambiguous`, since the machine exists although the step failed.
 fn begun(error: DriverError) -> DriverError {
     match error.kind {
         ErrorKind::Transient | ErrorKind::Throttled | ErrorKind::NotFound | ErrorKind::Locked => {
@@ -195,7 +194,7 @@ fn check_template(name: &str, config: &Config, wanted: &Wanted) -> Result<(), Dr
     let refused = |why: &str| {
         Err(DriverError::new(ErrorKind::Permanent, format!("Proxmox VE's template {name} {why}")))
     };
-    // Its copy would have the tags from the beginning, and be taken for that machine.
+    // A clone would inherit the tags, and be mistaken for that machine.
     if read_key(option(config, "tags")).is_some() {
         return refused(
             "was a machine of NovaCron, and has its tags: remove those that begin with `novacron-`",
@@ -209,7 +208,7 @@ fn check_template(name: &str, config: &Config, wanted: &Wanted) -> Result<(), Dr
     Ok(())
 }
 
-/// A template is on its way to a VM. Until it has arrived nothing can be done with that.
+/// Builds the error for a VM that is locked while it is being cloned.
 pub(super) fn copying(vmid: u64) -> DriverError {
     let message = format!(
         "Proxmox VE is still copying a template to VM {vmid}; if it has given up, run `qm destroy {vmid} --skiplock 1 \
@@ -218,7 +217,7 @@ pub(super) fn copying(vmid: u64) -> DriverError {
     DriverError::new(ErrorKind::Conflict, message)
 }
 
-/// Makes sure that the VM with our number is ours, and that it is there as a whole.
+/// Checks that the VM with our number has our key, and that cloning has finished.
 fn expect_ours(wanted: &Wanted, vmid: u64, config: &Config) -> Result<(), DriverError> {
     if matches!(option(config, "lock"), "clone" | "create") {
         return Err(copying(vmid));

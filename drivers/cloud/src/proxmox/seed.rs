@@ -1,5 +1,5 @@
-//! cloud-init user data as far as Proxmox VE takes it: it writes the drive for cloud-init itself, from a few options. Whole
-//! files must lie on its storage, and the API puts none there.
+//! Translates cloud-init user data to Proxmox VE's options, from which it generates the cloud-init drive. Whole files
+//! would have to be on its storage, and the API cannot upload them.
 
 use std::collections::BTreeMap;
 
@@ -12,7 +12,7 @@ const HEADER: &str = "#cloud-config";
 const REMEDY: &str = "of user data it takes `user`, `ssh_authorized_keys` and `package_upgrade`; put the rest into the template, \
                       or into a snippet that the template names with `cicustom`";
 
-/// The options that say the same as the user data.
+/// Returns the options equivalent to the user data. Fails if a field has no equivalent.
 pub(super) fn options(user_data: &[u8]) -> Result<Vec<(&'static str, String)>, DriverError> {
     if user_data.trim_ascii().is_empty() {
         return Ok(Vec::new());
@@ -24,7 +24,7 @@ pub(super) fn options(user_data: &[u8]) -> Result<Vec<(&'static str, String)>, D
             let line = error.location().map(|it| format!(" in line {}", it.line()));
             refused(format!("cannot read the YAML{}", line.unwrap_or_default()))
         })?;
-    // Without this one Proxmox VE upgrades all packages; cloud-init does not.
+    // Proxmox VE upgrades all packages by default; cloud-init does not.
     let mut options = BTreeMap::from([("ciupgrade", "0".to_owned())]);
     let mut others = Vec::new();
     for (name, value) in fields.unwrap_or_default() {
@@ -47,7 +47,7 @@ fn option(name: &str, value: &Value) -> Option<(&'static str, String)> {
         }
         ("ssh_authorized_keys", Value::Array(keys)) => {
             let keys: Option<Vec<&str>> = keys.iter().map(Value::as_str).collect();
-            // Proxmox VE wants them encoded, whatever the request does to its fields.
+            // Proxmox VE wants them percent-encoded, on top of the form's own encoding.
             Some(("sshkeys", encode(&keys?.join("\n"))))
         }
         _ => None,
@@ -74,7 +74,7 @@ mod tests {
     }
 
     #[test]
-    fn what_fits_is_passed_on_and_the_rest_is_named() {
+    fn supported_fields_become_options_and_others_are_named_in_the_error() {
         check("", Ok(&[]));
         check("#cloud-config\n", Ok(&[("ciupgrade", "0")]));
         let keys = "#cloud-config\nuser: ann\npackage_upgrade: true\nssh_authorized_keys:\n- ssh-ed25519 A+ a\n- b\n";

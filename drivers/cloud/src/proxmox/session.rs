@@ -1,7 +1,7 @@
-//! Requests to a cluster, and the tasks that they begin.
+//! Requests to a cluster, and polling of their tasks.
 //!
-//! They go where those of Proxmox VE's web interface go, to `/api2/extjs`: there the body has a refusal's status and text. In
-//! `/api2/json` the text stands in the status line only.
+//! They use `/api2/extjs`, like the web interface, because it returns an error's status and message in the body.
+//! `/api2/json` has the message only in the status line.
 
 use std::{io::Cursor, time::Duration};
 
@@ -19,10 +19,10 @@ use crate::{
     http::{Content, Http, Request, Upload},
 };
 
-/// Between two looks at a task: at first, and at most.
+/// Initial and maximum interval for polling a task.
 const PAUSE: (Duration, Duration) = (Duration::from_millis(200), Duration::from_secs(2));
 
-/// A cluster that is asked with an API token.
+/// A client that authenticates with an API token.
 pub(super) struct Session {
     http: Http,
     url: String,
@@ -45,15 +45,15 @@ struct Task {
     exitstatus: String,
 }
 
-/// What is encoded, as browsers do it for Proxmox VE's web interface.
+/// The characters to percent-encode, as browsers do for Proxmox VE's web interface.
 const ENCODED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_').remove(b'.').remove(b'~');
 
-/// Text as it stands in forms and paths.
+/// Percent-encodes text for forms and paths.
 pub(super) fn encode(text: &str) -> String {
     utf8_percent_encode(text, ENCODED).to_string()
 }
 
-/// The task that an answer names.
+/// Returns the task id in a response, if any.
 fn task_in(said: &Value) -> Option<String> {
     said.as_str().filter(|task| task.starts_with("UPID:")).map(str::to_owned)
 }
@@ -73,7 +73,7 @@ impl Session {
         })
     }
 
-    /// Asks for something.
+    /// Gets and parses one resource.
     pub(super) async fn get<T: DeserializeOwned>(
         &self,
         name: &'static str,
@@ -86,7 +86,7 @@ impl Session {
         })
     }
 
-    /// Changes something. The answer is the task that does it, if it is not done yet.
+    /// Sends a change. Returns its task's id if it is asynchronous.
     pub(super) async fn change(&self, change: Change<'_>) -> Result<Option<String>, DriverError> {
         let fields = change.fields.iter().map(|(name, value)| format!("{name}={}", encode(value)));
         let form = fields.collect::<Vec<_>>().join("&");
@@ -109,7 +109,7 @@ impl Session {
         self.wait(name, task, until).await
     }
 
-    /// Uploads a disk as a file that can be imported, and waits until it was checked and is there.
+    /// Uploads a disk as an importable file, and waits until it is verified and stored.
     pub(super) async fn upload(
         &self,
         path: &str,
@@ -119,7 +119,7 @@ impl Session {
         until: Instant,
     ) -> Result<(), DriverError> {
         const NAME: &str = "upload-disk";
-        // No file has its own digest in it.
+        // The digest is a safe multipart boundary: no file contains its own digest.
         let digest = disk.sha256.to_string();
         let part = |name: &str, value: &str| {
             format!("--{digest}\r\nContent-Disposition: form-data; name=\"{name}\"{value}\r\n")
@@ -198,7 +198,7 @@ impl Session {
         Request { call: name, method, url, headers, body: body.into(), changes }
     }
 
-    /// What to do if there is no connection.
+    /// Adds the remedy to a connection error about a certificate.
     fn explain(&self, error: DriverError) -> DriverError {
         let Some((why, _)) = error.message.split_once("certificate") else { return error };
         if !why.starts_with("cannot reach") {

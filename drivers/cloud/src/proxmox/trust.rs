@@ -1,5 +1,5 @@
-//! Whose certificates count: the cluster's own authority, or certificates that a person has named by their fingerprints.
-//! There is no way to trust everybody.
+//! TLS trust for a cluster: its own CA, or certificates that the user pinned by fingerprint. Verification cannot be
+//! disabled.
 
 use std::sync::Arc;
 
@@ -15,7 +15,7 @@ use rustls::{
 use super::access::{AUTHORITIES, FINGERPRINTS};
 use crate::{Credentials, Problem};
 
-/// What the credentials say of certificates; nothing if those count that this machine trusts.
+/// Builds the TLS configuration from the credentials; none to use the system's trusted certificates.
 pub(super) fn of(credentials: &Credentials) -> Result<Option<ClientConfig>, Problem> {
     let words = |name| credentials.field(name).split_whitespace();
     let named: Vec<Digest> = words(FINGERPRINTS).filter_map(Digest::from_hex).collect();
@@ -27,7 +27,7 @@ pub(super) fn of(credentials: &Credentials) -> Result<Option<ClientConfig>, Prob
     let config = ClientConfig::builder_with_provider(provider.clone())
         .with_safe_default_protocol_versions()
         .map_err(|error| Problem(format!("cannot prepare TLS: {error}")))?;
-    // Who names certificates wants these and no others.
+    // Pinned certificates exclude all others.
     if !named.is_empty() {
         let verifier = Arc::new(Named { certificates: named, provider });
         let config = config.dangerous().with_custom_certificate_verifier(verifier);
@@ -43,7 +43,7 @@ pub(super) fn of(credentials: &Credentials) -> Result<Option<ClientConfig>, Prob
     Ok(Some(config.with_root_certificates(roots).with_no_client_auth()))
 }
 
-/// Accepts certificates by their fingerprints, whatever is written in them.
+/// Accepts certificates by fingerprint, regardless of their names and validity.
 #[derive(Debug)]
 struct Named {
     certificates: Vec<Digest>,

@@ -1,4 +1,5 @@
-//! VMs that have a number of ours and no tags: they are being made, or whoever made them has died and nobody goes on.
+//! Tracks untagged VMs with a number in our range. They are being created, or their creation was abandoned after a
+//! crash.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -8,12 +9,13 @@ use std::{
 
 use tokio::time::Instant;
 
-/// Whoever wants a machine asks for it more often than that.
+/// A VM counts as abandoned after this long without a request. An active caller retries more often.
 pub(super) const GIVEN_UP: Duration = Duration::from_secs(600);
-/// Who drives the region looks more often than that. After a longer pause another node may have gone on with them.
+/// A gap between listings that resets the timers, since another node may have driven the region meanwhile. The active
+/// driver lists more often.
 const PAUSE: Duration = Duration::from_secs(300);
 
-/// Since when nobody has asked for such VMs.
+/// When each untagged VM was last requested, or else first seen.
 #[derive(Default)]
 pub(super) struct Untagged(Mutex<Seen>);
 
@@ -28,12 +30,12 @@ impl Untagged {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Somebody asks for a VM, and goes on with it.
+    /// Resets a VM's timer, because its creation is being retried.
     pub(super) fn wanted(&self, vmid: u64) {
         self.seen().since.insert(vmid, Instant::now());
     }
 
-    /// Of those that are there now, the ones that nobody goes on with. Their notes say whose they are.
+    /// Returns the abandoned VMs among the untagged ones in `there`.
     pub(super) fn given_up(&self, there: &BTreeSet<u64>) -> BTreeSet<u64> {
         let (mut seen, now) = (self.seen(), Instant::now());
         if seen.looked.replace(now).is_some_and(|last| now - last >= PAUSE) {
@@ -50,9 +52,9 @@ mod tests {
     use super::*;
 
     #[tokio::test(start_paused = true)]
-    async fn a_vm_that_stays_without_tags_and_is_not_asked_for_was_given_up() {
+    async fn untagged_vm_that_is_not_requested_counts_as_abandoned() {
         let (untagged, minute) = (Untagged::default(), Duration::from_secs(60));
-        // What is there, what is asked for before, and how long it is until the next look.
+        // The untagged VMs, the one requested beforehand, minutes until the next listing, and the abandoned VMs.
         for (there, wanted, minutes, expected) in [
             (vec![1, 2, 4], None, 4, vec![]),
             (vec![1, 3, 4], Some(4), 4, vec![]),

@@ -1,7 +1,7 @@
-//! Disks of images, which become templates. A disk is imported from a file on a storage, so it is uploaded there first.
+//! Turns an image's disk into templates. The disk is first uploaded to a storage, from which it is imported.
 //!
-//! The number of a template follows from its disk and its node. So what was done before is found, and whoever asks again goes
-//! on from there. The file stays: a node that joins the cluster later gets its template from it.
+//! A template's number derives from its disk and node, so a retry finds earlier work and resumes. The file is kept, so
+//! that a node that joins later can get its template from it.
 
 use std::{collections::BTreeMap, time::Duration};
 
@@ -22,7 +22,7 @@ use super::{
 };
 use crate::{Images, http::Content};
 
-/// What an API token must be permitted for that, beside the usual.
+/// The additional privileges that the API token needs for uploads.
 const RIGHTS: [&str; 3] = ["VM.Config.HWType", "VM.Config.Network", "VM.Migrate"];
 
 /// A storage, as a node sees it.
@@ -31,7 +31,7 @@ struct Storage {
     storage: String,
     #[serde(rename = "type")]
     kind: String,
-    /// What it takes, with commas between.
+    /// Its content types, comma-separated.
     #[serde(default)]
     content: String,
     #[serde(default, deserialize_with = "number")]
@@ -43,13 +43,13 @@ struct Storage {
 }
 
 impl Storage {
-    /// Storages of VMware hosts have disks to import too, and take none.
+    /// Whether it accepts a content type. ESXi storages list `import` too, but accept no uploads.
     fn takes(&self, content: &str) -> bool {
         self.active == 1 && self.kind != "esxi" && self.content.split(',').any(|it| it == content)
     }
 }
 
-/// Where a disk is uploaded, and what becomes of it.
+/// Where a disk is uploaded, and where its templates are created.
 #[derive(Debug, PartialEq, Eq)]
 struct Plan {
     /// The node that imports the disk.
@@ -58,12 +58,12 @@ struct Plan {
     files: String,
     /// The storage for the disks of templates.
     disks: String,
-    /// The nodes that need a template of their own; none if all of them can copy one.
+    /// The nodes that need their own template; empty with shared storage.
     nodes: Vec<String>,
 }
 
 impl Plan {
-    /// By what each node has. Of storages for disks a shared one is best, then one that all nodes have.
+    /// Plans from each node's storages. For disks it prefers shared storage, then the one on the most nodes.
     fn of(all: &BTreeMap<String, Vec<Storage>>) -> Result<Plan, DriverError> {
         let with_disks = |name: &str| -> Vec<String> {
             let has = |it: &Storage| it.storage == name && it.takes("images");
@@ -87,7 +87,7 @@ impl Plan {
         })
     }
 
-    /// The templates that are wanted, by number, and the node of each.
+    /// Returns the number and node of each needed template.
     fn templates(&self, disk: &File) -> Vec<(u64, &str)> {
         let number = |place: &str| {
             number_from(&Digest::of(&[disk.sha256.as_bytes(), place.as_bytes()]).to_string())
@@ -99,12 +99,12 @@ impl Plan {
     }
 }
 
-/// What all templates of a disk are called, and before its format the file.
+/// Returns the name of a disk's templates, which is also the stem of its file name.
 fn name_of(disk: &File) -> String {
     format!("novacron-{}", &disk.sha256.to_string()[..16])
 }
 
-/// How long one step may take with a disk.
+/// Returns the timeout of one step, which grows with the disk's size.
 fn patience(disk: &File) -> Duration {
     STEP + Duration::from_secs(disk.size_bytes / UPLOAD_BYTES_PER_S_MIN)
 }
@@ -113,7 +113,7 @@ fn patience(disk: &File) -> Duration {
 fn options(image: &str, disk: &File, storage: &str, volume: &str) -> Vec<(&'static str, String)> {
     let fixed = [
         ("ostype", "l26"),
-        // The usual one is too old for some systems.
+        // The default CPU model is too old for some guests.
         ("cpu", "x86-64-v2-AES"),
         ("memory", "1024"),
         ("scsihw", "virtio-scsi-single"),
@@ -174,7 +174,7 @@ impl Images for Proxmox {
 }
 
 impl Proxmox {
-    /// The storages of each node that is there.
+    /// Lists the storages of each online node.
     async fn storages(&self, index: &Index) -> Result<BTreeMap<String, Vec<Storage>>, DriverError> {
         let mut all = BTreeMap::new();
         for node in index.nodes().filter(|node| node.status == "online") {
@@ -184,7 +184,7 @@ impl Proxmox {
         Ok(all)
     }
 
-    /// Uploads a disk, unless it is there, and tells what the file is called.
+    /// Uploads a disk unless it exists, and returns its volume id.
     async fn send_file(
         &self,
         plan: &Plan,
@@ -202,11 +202,11 @@ impl Proxmox {
         let path = format!("/nodes/{}/storage/{}", encode(&plan.node), encode(storage));
         let list = format!("{path}/content?content=import");
         let there: Vec<Volume> = self.session.get("list-volumes", &list).await?;
-        // A shorter one is on its way there, or was given up.
+        // A shorter file is an upload in progress, or an abandoned one.
         if there.iter().any(|it| it.volid == volume && it.size == disk.size_bytes) {
             return Ok(volume);
         }
-        // Who may not upload is refused without a word.
+        // Check first, since an upload without this privilege fails with no message.
         self.expect_rights(&format!("/storage/{storage}"), &["Datastore.AllocateTemplate"]).await?;
         let until = Instant::now() + 2 * patience(disk);
         self.session.upload(&format!("{path}/upload"), &name, disk, content, until).await?;
@@ -225,7 +225,7 @@ impl Proxmox {
     }
 }
 
-/// Another upload is at it, or has died there.
+/// Builds the error for a template that is locked by another upload, running or crashed.
 fn busy(begun: &Guest) -> DriverError {
     let Guest { vmid, node, lock, .. } = begun;
     let message = format!(

@@ -1,4 +1,4 @@
-//! Machines that somebody else has rented in a simulated cloud can be adopted.
+//! Adoption of foreign machines in a simulated cloud.
 
 use async_trait::async_trait;
 use drivers::DriverError;

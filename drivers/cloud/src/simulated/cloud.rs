@@ -1,4 +1,4 @@
-//! What a simulated cloud is asked.
+//! The [`Cloud`] implementation of the simulated cloud.
 
 use std::collections::BTreeSet;
 
@@ -42,7 +42,7 @@ impl Simulated {
         if world.expired { Err(expired()) } else { Ok(world) }
     }
 
-    /// Carries out what changes something, with the fault that occurs to it.
+    /// Applies a change, with any fault that is due.
     fn change<T>(
         &self,
         request: Request,
@@ -52,7 +52,7 @@ impl Simulated {
         match world.fault(request) {
             Some(Fault::Refuse(kind)) => Err(refusal(kind)),
             Some(Fault::LoseAnswer) => {
-                // Whoever asked does not hear of a refusal either.
+                // A refusal is lost with the response too.
                 let _ = effect(&mut world);
                 Err(lost())
             }
@@ -85,7 +85,7 @@ impl Cloud for Simulated {
             memory_mib,
             shared,
             arm: false,
-            // No CPU of these is ever spare.
+            // Types with shared CPUs have no spot price.
             spot_price_micros_per_hour: if shared { 0 } else { price / 3 },
             disk_mib: 0,
         };
@@ -211,7 +211,7 @@ impl Cloud for Simulated {
         Some(self)
     }
 
-    /// What no cloud can do.
+    /// Lacks every optional capability, like a real cloud.
     fn lacks(&self) -> BTreeSet<Capability> {
         Capability::ALL.into()
     }

@@ -1,24 +1,24 @@
-//! What can go wrong at a simulated cloud.
+//! Faults of a simulated cloud.
 
 use drivers::{DriverError, ErrorKind};
 
 /// A fault that occurs once.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Fault {
-    /// The next request that changes something is carried out, and its answer is lost.
+    /// The next change is applied, but its response is lost.
     LoseAnswer,
-    /// The next request that changes something is refused.
+    /// The next change is refused.
     Refuse(ErrorKind),
-    /// The next machine breaks while it is made.
+    /// The next machine fails to launch.
     Break,
     /// The next listing fails after its first page.
     FailPage,
-    /// The next listing lacks its second half, and does not say so.
+    /// The next listing silently omits its second half.
     CutPage,
 }
 
 impl Fault {
-    /// Each that a cloud has whose credentials are good.
+    /// Every fault that can occur with valid credentials.
     pub const EACH: [Fault; 8] = [
         Fault::LoseAnswer,
         Fault::Refuse(ErrorKind::Transient),
@@ -30,10 +30,10 @@ impl Fault {
         Fault::CutPage,
     ];
 
-    /// To which requests it can occur.
+    /// Whether the fault applies to this kind of request.
     pub(super) const fn fits(self, request: Request) -> bool {
         match self {
-            // Only who wants a machine is told that there are no more.
+            // Only creation can fail for capacity or quota.
             Fault::Refuse(ErrorKind::Capacity | ErrorKind::Quota) => {
                 matches!(request, Request::Create)
             }
@@ -46,14 +46,14 @@ impl Fault {
     }
 }
 
-/// Faults that occur by chance.
+/// A source of random faults.
 pub(super) struct Chance {
     percent: u8,
     random: fastrand::Rng,
 }
 
 impl Chance {
-    /// One of these is drawn. Lost answers are what renting must bear most often.
+    /// The faults to draw from. Lost responses have triple weight, as they matter most to renting.
     const FAULTS: [Fault; 8] = [
         Fault::LoseAnswer,
         Fault::LoseAnswer,
@@ -69,7 +69,7 @@ impl Chance {
         Chance { percent, random: fastrand::Rng::with_seed(seed) }
     }
 
-    /// The fault that occurs to a request, if one does.
+    /// Draws the fault for a request, if any.
     pub(super) fn draw(&mut self, request: Request) -> Option<Fault> {
         let occurs = self.random.u8(..100) < self.percent;
         let fault = self.random.choice(Chance::FAULTS)?;
@@ -77,25 +77,25 @@ impl Chance {
     }
 }
 
-/// What a cloud does.
+/// The points at which a fault can occur.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Request {
-    /// Asking for a machine.
+    /// The request to create a machine.
     Create,
     /// Any other change.
     Change,
-    /// Making a machine, once it was asked for.
+    /// The launch of a machine, after its request was accepted.
     Make,
     /// Listing machines.
     List,
 }
 
-/// What a request is refused with.
+/// Builds the error for an injected refusal.
 pub(super) fn refusal(kind: ErrorKind) -> DriverError {
     DriverError::new(kind, "the simulated cloud was told to refuse this")
 }
 
-/// What whoever asked sees of an answer that was lost.
+/// Builds the error for a lost response.
 pub(super) fn lost() -> DriverError {
     DriverError::new(ErrorKind::Ambiguous, "the answer of the simulated cloud was lost")
 }

@@ -1,4 +1,4 @@
-//! A simulated cloud that another process has: it is reached like every other cloud, through the one HTTP layer.
+//! The client for a simulated cloud in another process. It uses the same HTTP layer as real clouds.
 
 use std::collections::BTreeSet;
 
@@ -14,18 +14,18 @@ use crate::{
     http::{Http, Request},
 };
 
-/// A region of it.
+/// One region of the remote cloud.
 pub(super) struct Remote {
     http: Http,
     url: String,
     keeps_keys: bool,
 }
 
-/// How the endpoint of a cloud ends that keeps keys.
+/// Endpoint suffix that declares creation idempotent by key.
 const KEEPS_KEYS: &str = "/keeps-keys";
 
 impl Remote {
-    /// Whether an endpoint leads to another process; any other text names a cloud of this one.
+    /// Whether the endpoint is a URL. Any other text names a cloud in this process.
     pub(super) fn is_at(endpoint: &str) -> bool {
         endpoint.starts_with("http://") || endpoint.starts_with("https://")
     }
@@ -84,7 +84,6 @@ impl Cloud for Remote {
         self.ask_for_machine(Ask::Create(New::from(wanted))).await
     }
 
-    /// It is relied on only where the endpoint says so.
     fn keeps_keys(&self) -> bool {
         self.keeps_keys
     }
@@ -133,7 +132,7 @@ mod tests {
     use super::*;
     use crate::{Credentials, Fault, Simulated, State, open};
 
-    /// A cloud that this test serves on a port of its own, and the way to it.
+    /// Serves a simulated cloud on a free loopback port. Returns it and a client.
     async fn serve() -> (Arc<Simulated>, Arc<dyn Cloud>) {
         let cloud = Arc::new(Simulated::new("served", "r1"));
         let served = cloud.clone();
@@ -166,7 +165,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn it_is_the_same_cloud_from_afar() {
+    async fn remote_cloud_behaves_like_the_local_one() {
         let (cloud, way) = serve().await;
         assert_eq!(way.account().await.unwrap(), cloud.account().await.unwrap());
         assert_eq!(way.offers().await.unwrap(), cloud.offers().await.unwrap());
@@ -179,12 +178,12 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn what_goes_wrong_there_is_heard_here() {
+    async fn remote_faults_map_to_error_kinds() {
         let (cloud, way) = serve().await;
         for (fault, heard, billed) in [
             (Fault::Refuse(ErrorKind::Capacity), ErrorKind::Capacity, 0),
             (Fault::Refuse(ErrorKind::Quota), ErrorKind::Quota, 0),
-            // Whatever answers with 503 does not say whether the cloud has heard of it.
+            // A 503 does not say whether the cloud received the request.
             (Fault::Refuse(ErrorKind::Transient), ErrorKind::Ambiguous, 0),
             (Fault::LoseAnswer, ErrorKind::Ambiguous, 1),
         ] {

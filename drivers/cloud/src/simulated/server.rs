@@ -1,4 +1,4 @@
-//! A simulated cloud answers over HTTP, so that several processes can rent from one.
+//! Serves a simulated cloud over HTTP, so that several processes can share it.
 
 use drivers::{DriverError, ErrorKind};
 use serde::Serialize;
@@ -9,7 +9,7 @@ use super::{
 };
 use crate::{Account, Cloud};
 
-/// Makes a document of an answer.
+/// Serializes a response as JSON.
 fn write(answer: &impl Serialize) -> Result<Vec<u8>, DriverError> {
     let failed = |error: serde_json::Error| {
         DriverError::new(ErrorKind::Permanent, format!("cannot write the answer: {error}"))
@@ -21,7 +21,7 @@ fn malformed(why: &str) -> DriverError {
     DriverError::new(ErrorKind::Permanent, format!("cannot read the request: {why}"))
 }
 
-/// What a refusal looks like that comes from whatever is in front of a cloud, or from the cloud itself.
+/// Returns the HTTP status that a cloud or its proxy would send for an error.
 const fn status(kind: ErrorKind) -> u16 {
     match kind {
         ErrorKind::Throttled => 429,
@@ -40,7 +40,7 @@ const fn status(kind: ErrorKind) -> u16 {
 }
 
 impl Simulated {
-    /// Answers the body of an HTTP request that a driver of this kind has sent. The answer is a status and a body.
+    /// Handles the body of a simulator driver's HTTP request. Returns the status and the response body.
     pub async fn answer(&self, request: &[u8]) -> (u16, Vec<u8>) {
         let answer = match serde_json::from_slice(request) {
             Ok(ask) => self.carry_out(ask).await,

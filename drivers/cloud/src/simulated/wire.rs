@@ -1,4 +1,4 @@
-//! What a simulated cloud is asked over HTTP: each request and each answer is one JSON document.
+//! The HTTP protocol of the simulated cloud. Each request and response is one JSON document.
 
 use std::{collections::BTreeMap, net::IpAddr};
 
@@ -23,7 +23,7 @@ pub(super) enum Ask {
 }
 
 impl Ask {
-    /// What it is called in metrics and logs, and whether it changes something.
+    /// Returns its name in metrics and logs, and whether it changes something.
     pub(super) const fn name(&self) -> (&'static str, bool) {
         match self {
             Ask::Account => ("Account", false),
@@ -60,7 +60,7 @@ pub(super) fn key(tags: &Tags) -> Option<Key> {
     Key::read(|name| tags.get(name).map(String::as_str))
 }
 
-/// A machine that is to be rented. What else belongs to an order leaves no trace in a simulated cloud.
+/// A request to rent a machine, with only the fields that the simulator uses.
 #[derive(Serialize, Deserialize)]
 pub(super) struct New {
     tags: Tags,
@@ -111,7 +111,7 @@ enum StateName {
     Ended,
 }
 
-/// A machine in an answer.
+/// A machine in a response.
 #[derive(Serialize, Deserialize)]
 pub(super) struct Row {
     id: String,

@@ -1,4 +1,4 @@
-//! The machines of a simulated cloud, and what becomes of them with time.
+//! The machines of a simulated cloud, and their state transitions.
 
 use std::{
     collections::{BTreeMap, VecDeque},
@@ -11,21 +11,21 @@ use tokio::time::Instant;
 use super::fault::{Chance, Fault, Request};
 use crate::{Cause, Key, Machine, Reason, State};
 
-/// How long a machine takes that is made, started, stopped, changed or ended.
+/// Duration of every state transition.
 const MOMENT: Duration = Duration::from_millis(500);
-/// How long a machine that has ended is still shown, and its key is known.
+/// How long a deleted machine is still listed and its key remembered.
 const SHOWN: Duration = Duration::from_secs(3_600);
 
-/// A machine, and what is to become of it.
+/// A machine and its pending transition.
 pub(super) struct Entry {
     pub(super) machine: Machine,
-    /// The state that it is changing to, and when it is there.
+    /// The target state, and when it is reached.
     next: Option<(State, Instant)>,
-    /// When listings have it.
+    /// When it first appears in listings.
     pub(super) listed: Instant,
     /// When it ended.
     ended: Option<Instant>,
-    /// Whether it is no machine, but what was left of one.
+    /// Whether it is a leftover resource, not a machine.
     is_part: bool,
     pub(super) is_spot: bool,
     pub(super) console: String,
@@ -46,7 +46,7 @@ pub(super) struct World {
     /// Machine types that no machine can be resized to, and the error.
     pub(super) refused_types: BTreeMap<String, ErrorKind>,
     pub(super) listings: u64,
-    /// Machines that were rented under the key of one that had not ended.
+    /// Machines rented while a live machine had the same key.
     pub(super) doubled: u64,
 }
 
@@ -69,7 +69,7 @@ impl Entry {
         }
     }
 
-    /// Has it change, and be in that state after a moment. A request for that is always granted.
+    /// Begins a transition to `next`. Never fails.
     pub(super) fn change(&mut self, next: State) -> Result<(), DriverError> {
         self.machine.state = State::Changing;
         self.next = Some((next, Instant::now() + MOMENT));
@@ -78,7 +78,7 @@ impl Entry {
 }
 
 impl World {
-    /// The fault that occurs to a request, if one does.
+    /// Takes the first queued fault that applies to a request, or else draws a random one.
     pub(super) fn fault(&mut self, request: Request) -> Option<Fault> {
         let planted = self.faults.iter().position(|fault| fault.fits(request));
         match planted {
@@ -107,7 +107,7 @@ impl World {
         self.entries().find(|entry| entry.machine.id == id).ok_or_else(missing)
     }
 
-    /// The machine that was rented under a key, where the cloud keeps keys.
+    /// Returns the machine rented under a key, if creation is idempotent.
     pub(super) fn known(&mut self, key: &Key) -> Option<Machine> {
         let keeps = !self.forgets_keys;
         let is_its = |entry: &&mut Entry| !entry.is_part && entry.machine.key.as_ref() == Some(key);
@@ -138,8 +138,8 @@ impl World {
         self.entries.entry(self.made).insert_entry(entry).into_mut()
     }
 
-    /// A machine is deleted. Some clouds leave its network card, address or disk: it has the machine's key, and costs money
-    /// until it is deleted too.
+    /// Leaves a resource behind for a deleted machine, if enabled, as some clouds do with a NIC, address or disk. It
+    /// has the machine's key, and is billed until it is deleted too.
     pub(super) fn leave_part(&mut self, id: &str) -> Result<(), DriverError> {
         // It is listed once its machine has ended.
         let (leaves, listed) = (self.leaves_parts, Instant::now() + MOMENT + self.late);

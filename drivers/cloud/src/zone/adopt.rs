@@ -1,7 +1,7 @@
-//! Machines that were in the zone before the cluster: what each would be as a VM, and how it becomes one.
+//! Adoption of a zone's foreign machines as VMs.
 //!
-//! Until it has the VM's key in its tags a machine is nobody's but its old owner's, whatever becomes of the VM; from then on
-//! it is like one that was rented. It is deleted only with its VM, and never because no VM wants it.
+//! A machine stays foreign until it is tagged with the VM's key, whatever happens to the VM. From then on it is treated
+//! like a rented one, except that it is deleted with its VM but never automatically as an orphan.
 
 use std::time::Duration;
 
@@ -21,7 +21,8 @@ use crate::{
     size::Size,
 };
 
-/// Another cluster may have looked at a machine before we marked it, and mark it soon after.
+/// Delay before reading the tags back: another cluster may have read the machine before we tagged it, and overwrite
+/// them.
 const CONTESTED: Duration = Duration::from_secs(5);
 
 fn permanent(message: String) -> DriverError {
@@ -35,7 +36,7 @@ impl ZoneDriver {
         self.cloud().adopting().ok_or_else(|| permanent(message.to_owned()))
     }
 
-    /// One machine that is not ours, as it could become a VM.
+    /// Describes the VM that a foreign machine would become.
     pub(super) async fn would_be(&self, called: &str) -> Result<Adoptable, DriverError> {
         let adopting = self.adopting()?;
         let vm = called.parse::<VmId>().ok();
@@ -80,7 +81,7 @@ impl ZoneDriver {
         })
     }
 
-    /// How large a machine of a type is, and whether it shares its CPUs.
+    /// Returns the size of a machine type, and whether its CPUs are shared.
     async fn size_of(
         &self,
         machine: &str,
@@ -102,7 +103,7 @@ impl ZoneDriver {
         Ok((Size { vcpus: offer.vcpus, memory_mib: offer.memory_mib }, offer.shared))
     }
 
-    /// Makes the machine that an order is to take over its VM's, if it is not yet. It goes on as it is.
+    /// Tags the machine that an order adopts, unless it is tagged already. Its state does not change.
     pub(super) async fn claim(
         &self,
         order: &Order,
@@ -110,7 +111,7 @@ impl ZoneDriver {
     ) -> Result<Machine, DriverError> {
         let place =
             |place| self.memory.of(order.vm, |trace| std::mem::replace(&mut trace.place, place));
-        // Whoever is interrupted from here on does not know whether it is marked.
+        // If the call is cancelled from here on, the machine may or may not be tagged.
         let before = place(Place::Doubt(None));
         let claimed = self.mark(order, self.key(order.vm, rental.since)).await;
         place(match &claimed {
@@ -145,7 +146,7 @@ impl ZoneDriver {
     }
 }
 
-/// The machine that a person means: by its id, by that of the VM which it would be, or by its name.
+/// Selects a machine by its id, by the id of the VM that it would become, or by its name.
 fn choose(others: Vec<Machine>, called: &str, vm: Option<VmId>) -> Result<Machine, DriverError> {
     let is_it = |it: &Machine| it.id == called || vm.is_some_and(|vm| is_of(vm, &it.id));
     let by_id = others.iter().any(is_it);

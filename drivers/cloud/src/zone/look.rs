@@ -1,9 +1,11 @@
-//! Where a VM's machine is, and what it does. That there is none is proven and never inferred from one listing: the cloud
-//! says that it refused to make it or that it has ended, or two whole listings do not have it between which it would have
-//! turned up. A machine whose id is known is also asked for by that id.
+//! Finds a VM's machine and observes its state.
 //!
-//! A machine is a VM's by its key, wherever in the region it is: a cloud's operator may move it to another zone. The zone
-//! only says where it is made, and who sees to it if no VM wants it.
+//! Absence is never inferred from one listing. It needs proof: the cloud refused to create the machine or reports it as
+//! ended, or two complete listings at least `LATE` apart both lack it. A machine whose id is known is also requested by
+//! id.
+//!
+//! The key ties a machine to its VM in any zone of the region, since a cloud's operator may move it. The zone only
+//! decides where it is created, and which driver handles it as an orphan.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -24,26 +26,26 @@ use super::{
 };
 use crate::{Cause, Key, Machine, State, adopting::is_adopted, region::Listing};
 
-/// After that a listing has each machine that was asked for before.
+/// The longest delay before a requested machine appears in listings.
 const LATE: Duration = Duration::from_secs(60);
 
-/// What a look for a VM's machine has shown.
+/// The result of looking up a VM's machine.
 pub(super) enum Look {
     There(Machine),
-    /// It was not found, and may turn up.
+    /// It was not found, but may still appear.
     Missing,
-    /// There is none; and why there will be none under its key, if that is so.
+    /// It does not exist. With an error, none can be created under its key, for that reason.
     Gone(Option<DriverError>),
 }
 
-/// Nothing is known of a machine that may turn up.
+/// Builds the error for a machine that may still appear.
 pub(super) fn doubt(vm: VmId) -> DriverError {
     let message = format!("the machine of VM {vm} may still turn up; looking for it for {LATE:?}");
     DriverError::new(ErrorKind::Ambiguous, message)
 }
 
 impl ZoneDriver {
-    /// Looks for a VM's machine: by the id that the cloud has given it, else in a listing.
+    /// Looks up a VM's machine: by the cloud's id if known, else in a listing.
     pub(super) async fn look(&self, vm: VmId) -> Result<Look, DriverError> {
         match self.memory.of(vm, |trace| trace.place.clone()) {
             Place::Gone(why) => Ok(Look::Gone(why)),
@@ -67,7 +69,7 @@ impl ZoneDriver {
         }
     }
 
-    /// Whether a machine that was adopted has its tags. People may have taken them away, or have given its id to another one.
+    /// False if an adopted machine no longer has the VM's tags: a user may have removed them, or reused its id.
     fn is_still_its(&self, vm: VmId, machine: &Machine) -> bool {
         let is_its = |key: Key| key.cluster == self.cluster && key.vm == vm;
         !is_adopted(vm) || machine.key.is_some_and(is_its)
@@ -77,14 +79,15 @@ impl ZoneDriver {
         let (since, aside) = self.memory.of(vm, |trace| (trace.since, trace.aside));
         let fits = |machine: &&Machine| {
             machine.key.is_some_and(|key| {
-                // What an earlier machine has left says nothing of the one that the VM has now.
+                // Leftovers of an earlier machine say nothing about the current one.
                 since.map_or(!machine.is_leftover(), |since| key.since == since)
                     && aside.is_none_or(|aside| key.since > aside)
             })
         };
         let all: Vec<_> = listing.of(self.cluster, vm).iter().filter(fits).collect();
         let newest = all.iter().filter_map(|machine| machine.key).max();
-        // Of machines with one key the oldest is the VM's: whoever wants one looks first, so the others were never used.
+        // Of machines with one key, the oldest is the VM's. Drivers look before they rent, so the others were never
+        // used.
         let all = all.into_iter().filter(|machine| machine.key == newest);
         let found = all.min_by_key(|machine| (machine.is_lost(), machine.is_leftover()));
         self.memory.of(vm, |trace| {
@@ -103,7 +106,7 @@ impl ZoneDriver {
                 return trace.end(&machine.id, Some(machine));
             }
             trace.place = match machine.is_leftover() {
-                // Its machine may be there all the same: clouds list machines and what belongs to them by themselves.
+                // The machine may still exist: clouds list machines and their resources separately.
                 true => Place::Doubt(None),
                 false => Place::There(machine.id.clone(), listing.asked),
             };
@@ -111,10 +114,10 @@ impl ZoneDriver {
         })
     }
 
-    /// The cloud says that a VM's machine has ended. It may still show the `machine`.
+    /// Records that the cloud reports a VM's machine as ended. `machine` is set if the cloud still shows it.
     fn note_end(&self, vm: VmId, id: &str, machine: Option<&Machine>) -> Look {
         self.memory.of(vm, |trace| {
-            // Meanwhile there may be another one.
+            // The VM may have another machine by now.
             let Place::There(there, _) = &trace.place else { return Look::Missing };
             if there != id {
                 return Look::Missing;
@@ -131,18 +134,18 @@ impl ZoneDriver {
             .filter(|(key, _)| key.cluster == self.cluster)
     }
 
-    /// Those that are in this zone.
+    /// Like `alive`, limited to this zone.
     fn alive_here<'a>(&'a self, listing: &'a Listing) -> impl Iterator<Item = (Key, &'a Machine)> {
         self.alive(listing).filter(|(_, machine)| machine.zone == self.zone)
     }
 
-    /// Those of a VM.
+    /// Like `alive`, limited to one VM.
     fn alive_of<'a>(&self, listing: &'a Listing, vm: VmId) -> impl Iterator<Item = &'a Machine> {
         let all = listing.of(self.cluster, vm).iter();
         all.filter(|machine| machine.state != State::Ended)
     }
 
-    /// Those with this key; at most one, if all is well.
+    /// Like `alive`, limited to one key. Normally there is at most one.
     pub(super) fn alive_under<'a>(&self, listing: &'a Listing, key: &Key) -> Vec<&'a Machine> {
         let all = self.alive_of(listing, key.vm);
         all.filter(|machine| machine.key.as_ref() == Some(key)).collect()
@@ -190,7 +193,7 @@ impl ZoneDriver {
         })
     }
 
-    /// What there is of all VMs. One that a listing lacks is asked for by itself.
+    /// Observes all VMs. Machines that the listing lacks are looked up individually.
     pub(super) async fn overview(&self) -> Result<Overview, DriverError> {
         let listing = self.region.machines().await?;
         self.end_unwanted(&listing).await;
@@ -217,10 +220,10 @@ impl ZoneDriver {
         Ok(all)
     }
 
-    /// Deletes what was rented twice under one key, and what has turned up after it was released.
+    /// Deletes duplicates under one key, and machines that appeared after their release.
     async fn end_unwanted(&self, listing: &Listing) {
         let mut by_key: BTreeMap<Key, Vec<&Machine>> = BTreeMap::new();
-        // Nobody rents a second one for an adopted machine, and whatever has become of its VM, it has a person's data.
+        // Skip adopted machines: they have no duplicates, and hold a user's data whatever became of their VM.
         for (key, machine) in self.alive_here(listing).filter(|(key, _)| !is_adopted(key.vm)) {
             by_key.entry(key).or_default().push(machine);
         }
@@ -229,10 +232,10 @@ impl ZoneDriver {
                 Some(Left::Aside) => continue,
                 Some(Left::Released) => None,
                 None => {
-                    // The one that was worked with has what the guest wrote.
+                    // Keep the one in use: it has the guest's data.
                     let known = self.memory.id(key.vm);
                     let known = twins.iter().position(|it| Some(&it.id) == known.as_ref());
-                    // Else the oldest is the VM's, as for everybody who looks.
+                    // Otherwise keep the oldest, which every lookup chooses.
                     Some(twins.remove(known.unwrap_or(0)))
                 }
             };
@@ -247,7 +250,7 @@ impl ZoneDriver {
         }
     }
 
-    /// Machines of ours in this zone that belong to none of the VMs that are `placed`, here or elsewhere in the region.
+    /// Lists our machines in this zone that belong to no VM in `placed`, which covers the whole region.
     pub(super) async fn unplaced(
         &self,
         placed: &BTreeSet<VmId>,
@@ -259,7 +262,7 @@ impl ZoneDriver {
                 && newest(key.vm) == Some(*key)
                 && self.memory.left(key).is_none()
         };
-        // What is left of a machine that was taken back is of no use to its VM.
+        // A preempted machine is of no use to its VM.
         let is_unwanted = |key: &Key, machine: &Machine| machine.is_lost() || !is_placed(key);
         let orphans = self.alive_here(&listing).filter(|(key, machine)| is_unwanted(key, machine));
         let orphans = orphans.map(|(key, machine)| Orphan {
@@ -273,7 +276,7 @@ impl ZoneDriver {
         Ok(orphans.take(ORPHANS_MAX).collect())
     }
 
-    /// Deletes the machines that an orphan is.
+    /// Deletes all machines under an orphan's key.
     pub(super) async fn end_orphan(&self, id: &str) -> Result<(), DriverError> {
         let listing = self.region.machines().await?;
         let found = self.alive(&listing).find(|(key, machine)| id_of_orphan(key, machine) == id);
@@ -284,7 +287,7 @@ impl ZoneDriver {
         Ok(())
     }
 
-    /// Where a VM's guest is reached, as far as it was listed.
+    /// Returns a guest's addresses from the listing.
     pub(super) async fn reached(&self, vm: VmId) -> Result<Vec<IpAddr>, DriverError> {
         let listing = self.region.machines().await?;
         let newest = self.alive_of(&listing, vm).max_by_key(|machine| machine.key);
@@ -292,8 +295,8 @@ impl ZoneDriver {
     }
 }
 
-/// By what an orphan is deleted. The cluster deletes those that name a key by itself, and an adopted machine only if a person
-/// says so.
+/// Returns the id by which an orphan is deleted. The cluster automatically deletes orphans whose id is a key. An
+/// adopted machine keeps the cloud's id, so only a user can delete it.
 fn id_of_orphan(key: &Key, machine: &Machine) -> String {
     if is_adopted(key.vm) { machine.id.clone() } else { orphan_id(key.vm, key.since) }
 }

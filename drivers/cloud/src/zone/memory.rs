@@ -1,13 +1,13 @@
-//! What a zone's driver remembers of its VMs, and why. The truth is at the cloud and in the cluster's state: a driver that
-//! remembers nothing does the same, only later.
+//! A zone driver's cache about its VMs. The cloud and the cluster's state are authoritative: a driver with an empty
+//! cache does the same, only later.
 //!
-//! | what | why |
+//! | cached | why |
 //! |---|---|
-//! | the highest fence, and that under which the machine went | a call that was under way for long in this process does nothing |
-//! | where the machine is | listings lack a new machine for a while; a new driver waits until they would have it |
-//! | the ids that the cluster's state has | a listing may be incomplete, so a missing machine is asked for by its id |
-//! | why there is none | under the key of a machine that was refused or has ended no other is rented |
-//! | generation, starts, reboots, what the guest was asked | the cluster compares them with its own; clouds count none |
+//! | the highest fence, and that of the last release | a stale call in this process must do nothing |
+//! | the machine's status | listings lack a new machine for a while, which a new driver has to wait out |
+//! | the machine ids from the cluster's state | a listing may be incomplete, so a missing machine is requested by id |
+//! | why there is no machine | the key of a refused or ended machine is not used again |
+//! | generation, starts, reboots, the last stop request | the cluster compares them with its own; clouds do not track them |
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -27,41 +27,41 @@ use tokio::time::Instant;
 use super::start::Delay;
 use crate::{Cause, Key, Machine, State};
 
-/// How long a VM is remembered that nobody asks for and no listing has: longer than any call is under way.
+/// Lifetime of an entry that is neither used nor listed. Longer than any call takes.
 const KEPT: Duration = Duration::from_secs(600);
 
-/// Where a VM's machine is.
+/// Whether a VM's machine is known to exist.
 #[derive(Clone, Debug)]
 pub(super) enum Place {
-    /// Somebody may have asked for it. Since when no listing has it, if that is so.
+    /// It may have been requested. Holds the time of the first listing that lacked it.
     Doubt(Option<Instant>),
-    /// The cloud has named it, and when.
+    /// It exists: the cloud's id, and when it was learned.
     There(String, Instant),
-    /// There is certainly none. Why there will be none under this key, if that is so.
+    /// It certainly does not exist. With an error, none can be created under this key, for that reason.
     Gone(Option<DriverError>),
 }
 
-/// What has become of a machine whose VM is not here any more.
+/// How a machine was given up when its VM left the zone.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Left {
     Released,
     Aside,
 }
 
-/// What is remembered of a VM.
+/// The cache entry of a VM.
 #[derive(Clone, Debug)]
 pub(super) struct Trace {
     pub(super) fence: Fence,
     /// The fence under which its machine was released or set aside last.
     left: Option<Fence>,
-    /// The entry that is in the key of its machine.
+    /// The log entry in its machine's key.
     pub(super) since: Option<Fence>,
     pub(super) place: Place,
-    /// Whether its machine is gone because the cloud took it back.
+    /// Whether its machine was preempted.
     pub(super) taken_back: bool,
-    /// Machines with this entry in their key, or an older one, are set aside.
+    /// Machines with this log entry in their key, or an older one, are kept as orphans.
     pub(super) aside: Option<Fence>,
-    /// Those with this one are to be deleted.
+    /// Machines with this log entry in their key are to be deleted.
     pub(super) released: Option<Fence>,
     /// Its machine as it was observed last.
     pub(super) record: Option<MachineRecord>,
@@ -69,15 +69,15 @@ pub(super) struct Trace {
     touched: Instant,
 }
 
-/// What is remembered of a guest.
+/// The cached state of a guest.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Guest {
     pub(super) generation: Option<u32>,
     pub(super) reboots: u32,
     pub(super) starts: u32,
-    /// Whether it was seen to execute, and not to have ended since.
+    /// Whether it was seen running, and not stopped since.
     pub(super) up: bool,
-    /// How it will have ended, and when it was asked to.
+    /// The kind and time of the last stop request.
     pub(super) asked: Option<(Ended, Instant)>,
     /// Why the cloud stopped its machine, if this driver did not ask for that.
     pub(super) stop_reason: Option<String>,
@@ -90,7 +90,7 @@ pub(super) struct Guest {
 }
 
 impl Guest {
-    /// It is to execute as this order says.
+    /// Takes the generation and reboot count from an order.
     pub(super) fn expect(&mut self, order: &Order) {
         self.generation = Some(order.generation);
         self.reboots = self.reboots.max(order.reboots);
@@ -109,11 +109,12 @@ impl Guest {
         }))
     }
 
-    /// What a machine in this state means for it; nothing while that cannot be told.
+    /// Updates the guest from its machine's state. Returns none if the machine is changing and the guest was not
+    /// running.
     pub(super) fn see(&mut self, state: State) -> Option<Observed> {
         let up = match state {
             State::Running => true,
-            // Whatever changes, a guest that executed may still do so.
+            // A guest that was running may still be running.
             State::Changing => return self.up.then_some(Observed::Running),
             State::Stopped | State::Broken | State::Ended => false,
         };
@@ -155,10 +156,10 @@ pub(super) struct Memory(Mutex<Traces>);
 
 #[derive(Default)]
 struct Traces {
-    /// The newest lease under which something was ordered.
+    /// The newest lease seen in an order.
     lease: Fence,
     all: BTreeMap<VmId, Trace>,
-    /// The machines that the cluster's state has.
+    /// The machines recorded in the cluster's state.
     expected: BTreeMap<VmId, ExpectedMachine>,
 }
 
@@ -167,7 +168,7 @@ impl Memory {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Looks at what is known of a VM, and may change it.
+    /// Calls `look` with a VM's entry, creating it if needed.
     pub(super) fn of<T>(&self, vm: VmId, look: impl FnOnce(&mut Trace) -> T) -> T {
         let mut traces = self.lock();
         let trace = traces.all.entry(vm).or_insert_with(Trace::new);
@@ -175,7 +176,7 @@ impl Memory {
         look(trace)
     }
 
-    /// Something is to be done under this fence.
+    /// Raises the VM's fence, or fails if `fence` is stale.
     pub(super) fn claim(&self, vm: VmId, fence: Fence) -> Result<(), DriverError> {
         self.of(vm, |trace| {
             if fence < trace.fence {
@@ -187,15 +188,15 @@ impl Memory {
         })
     }
 
-    /// Its machine is to go, and none is made under this fence any more.
+    /// Records that the VM's machine is being given up. No machine is created under this fence afterwards.
     pub(super) fn leave(&self, vm: VmId, fence: Fence) -> Result<(), DriverError> {
         self.claim(vm, fence)?;
         self.of(vm, |trace| trace.left = Some(fence));
         Ok(())
     }
 
-    /// A machine is to be there as this order says. What is known of one with another key does not count. The answer is
-    /// whether the zone was taken up anew, so that others may have changed what was known.
+    /// Checks an order's fence, and resets the VM's entry if its key has changed. Returns whether the zone's lease is
+    /// new, in which case other nodes may have made changes.
     pub(super) fn expect(&self, order: &Order, since: Fence) -> Result<bool, DriverError> {
         self.claim(order.vm, order.fence)?;
         let anew = {
@@ -215,7 +216,7 @@ impl Memory {
                 trace.since = Some(since);
                 trace.guest = Guest::default();
                 trace.taken_back = false;
-                // Who placed it under this lease has told nobody else.
+                // If the VM was placed under this lease, no other driver can have requested its machine.
                 let known = since >= order.lease;
                 trace.place = if known { Place::Gone(None) } else { Place::Doubt(None) };
             }
@@ -223,7 +224,7 @@ impl Memory {
         })
     }
 
-    /// The machine that a VM has, by the cloud's id.
+    /// Returns the cloud's id of a VM's machine, if known.
     pub(super) fn id(&self, vm: VmId) -> Option<String> {
         match &self.lock().all.get(&vm)?.place {
             Place::There(id, _) => Some(id.clone()),
@@ -257,7 +258,7 @@ impl Memory {
         trace.aside.filter(|aside| key.since <= *aside).map(|_| Left::Aside)
     }
 
-    /// A machine is listed. If there was none under its key, and it is not to go, there is one after all.
+    /// Records a listed machine that was believed not to exist, unless it was released or set aside.
     pub(super) fn turned_up(&self, key: &Key, machine: &Machine, at: Instant) {
         if self.left(key).is_some() {
             return;
@@ -270,13 +271,13 @@ impl Memory {
                     trace.place = Place::There(machine.id.clone(), at);
                 }
                 Some(_) => {}
-                // The next look chooses among the VM's machines.
+                // The next lookup chooses among the VM's machines.
                 None => trace.place = Place::Doubt(None),
             }
         }
     }
 
-    /// The VMs of which machines may be there, but for those that were `listed`.
+    /// Returns the VMs that may have a machine but are not in `listed`.
     pub(super) fn expected(&self, listed: &BTreeSet<VmId>) -> Vec<VmId> {
         let traces = self.lock();
         let is_expected = |vm: &VmId, trace: &Trace| {
@@ -286,7 +287,7 @@ impl Memory {
         expected.map(|(vm, _)| *vm).collect()
     }
 
-    /// Forgets VMs that have not mattered for long and were not `listed`.
+    /// Evicts entries that were unused for `KEPT` and are not in `listed`.
     pub(super) fn forget(&self, listed: &BTreeSet<VmId>) {
         let matters =
             |vm: &VmId, trace: &Trace| trace.touched.elapsed() < KEPT || listed.contains(vm);

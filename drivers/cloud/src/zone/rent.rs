@@ -1,4 +1,4 @@
-//! Renting machines, each of them once, and ending them.
+//! Rents each machine exactly once, and deletes it.
 
 use std::time::Duration;
 
@@ -14,13 +14,13 @@ use super::{
 };
 use crate::{Cause, Key, Machine, State, Wanted, adopting::is_adopted, region::Change};
 
-/// How long a request that changes something may take. It is less than a machine is looked for that no listing has.
+/// Timeout of a change. Shorter than the time for which an unlisted machine is looked for.
 const ANSWERS: Duration = Duration::from_secs(45);
-/// How long a machine may take until it is as it is to be; then it is looked at again later.
+/// Timeout for a machine to reach the expected state. The caller retries later.
 const SETTLES: Duration = Duration::from_secs(60);
-/// Between two looks at a machine that is changing: at first, and at most.
+/// Initial and maximum interval for polling a machine.
 const PAUSE: (Duration, Duration) = (Duration::from_millis(250), Duration::from_secs(5));
-/// With less of the zone's lease left nothing is changed: another node may drive the zone when the request arrives.
+/// The lease time that must remain for a change. With less, another node may drive the zone when the request arrives.
 const LEASE_LEFT: Duration = Duration::from_secs(5);
 
 pub(super) fn rental(order: &Order) -> Result<&Rental, DriverError> {
@@ -31,7 +31,7 @@ pub(super) fn rental(order: &Order) -> Result<&Rental, DriverError> {
 /// Whether a request that failed in this way may have been carried out.
 pub(super) fn may_have_happened(kind: ErrorKind) -> bool {
     match kind {
-        // Also when the key is taken: by us, since it is ours.
+        // A conflict means that the key is taken, and only we use this key.
         ErrorKind::Ambiguous | ErrorKind::Protocol | ErrorKind::Conflict => true,
         ErrorKind::Transient
         | ErrorKind::Permanent
@@ -65,7 +65,7 @@ pub(super) fn launch_error(machine: &Machine) -> DriverError {
 }
 
 impl ZoneDriver {
-    /// Has a machine rented for the order's VM, unless there is one.
+    /// Rents a machine for the order's VM, unless it has one.
     pub(super) async fn rent(&self, order: &Order) -> Result<(), DriverError> {
         let rental = rental(order)?;
         self.expect(order, rental)?;
@@ -75,7 +75,7 @@ impl ZoneDriver {
         };
         let machine = match found {
             Look::There(machine) => machine,
-            // Another one would not have its disks.
+            // A new machine would not have the adopted disks.
             Look::Gone(Some(why)) if order.disks.are_taken_over() => {
                 return Err(DriverError::new(ErrorKind::Permanent, why.message));
             }
@@ -84,7 +84,7 @@ impl ZoneDriver {
             }
             Look::Gone(Some(why)) => return Err(self.clear(order, rental, why).await?),
             Look::Gone(None) => self.create(order, rental).await?,
-            // A second request gives the same machine, if there is one.
+            // A retry returns the same machine, if it exists.
             Look::Missing if self.cloud().keeps_keys() => self.create(order, rental).await?,
             Look::Missing => return Err(doubt(order.vm)),
         };
@@ -101,7 +101,7 @@ impl ZoneDriver {
 
     pub(super) fn expect(&self, order: &Order, rental: &Rental) -> Result<(), DriverError> {
         if self.memory.expect(order, rental.since)? {
-            // What was listed under an earlier lease may lack what another node did.
+            // A listing from an earlier lease may lack another node's changes.
             drop(self.region.change());
         }
         Ok(())
@@ -122,7 +122,7 @@ impl ZoneDriver {
         let change = self.change()?;
         let place =
             |place| self.memory.of(order.vm, |trace| std::mem::replace(&mut trace.place, place));
-        // Whoever is interrupted from here on does not know whether there is a machine.
+        // If the call is cancelled from here on, the machine may or may not exist.
         let before = place(Place::Doubt(None));
         let answer = self.answer(change, self.cloud().create(&wanted)).await;
         match &answer {
@@ -147,27 +147,28 @@ impl ZoneDriver {
         answer
     }
 
-    /// Deletes what was made besides a machine that there will never be, such as its disk. The answer is why. Once that is told
-    /// the VM gets another key, and nobody looks under this one again.
+    /// Deletes the leftovers of a machine that will never exist, such as its disk, and returns `why`. Once that error
+    /// is reported the VM gets a new key, and this one is never looked up again.
     async fn clear(
         &self,
         order: &Order,
         rental: &Rental,
         why: DriverError,
     ) -> Result<DriverError, DriverError> {
-        // What is left of a machine that was taken back is listed, and ended as an orphan. What a guest has written to is
-        // kept: whoever has ended its machine may want it.
+        // A preempted machine is listed, and deleted as an orphan. Disks that a guest has written to are kept: the user
+        // who deleted the machine may want them.
         if order.disks_made || self.memory.of(order.vm, |trace| trace.taken_back) {
             return Ok(why);
         }
-        // The look has taken its time, and the VM may have another owner by now.
+        // The lookup took time, so check the fence again.
         self.expect(order, rental)?;
         let key = self.key(order.vm, rental.since);
-        // It takes several requests. After the lease another node may rent under this key.
+        // Deletion takes several requests, and must end with the lease: afterwards another node may rent under this
+        // key.
         let deleted = tokio::time::timeout((self.left)(), self.delete(&key, None)).await;
         let late = || DriverError::new(ErrorKind::Ambiguous, "the lease of the zone has ended");
         if let Err(error) = deleted.unwrap_or_else(|_| Err(late())) {
-            // A VM that fails for good would forget it.
+            // Keep the error retryable, or the VM would fail and the leftovers would leak.
             let is_final = error.kind == ErrorKind::Permanent;
             let kind = if is_final { ErrorKind::Transient } else { error.kind };
             let message = format!(
@@ -177,7 +178,7 @@ impl ZoneDriver {
             return Err(DriverError::new(kind, message));
         }
         self.memory.of(order.vm, |trace| {
-            // A listing from before may have had the machine. Under this key there is no other.
+            // An earlier listing may have shown the machine. This key gets no other.
             if trace.since == Some(rental.since) && matches!(trace.place, Place::There(..)) {
                 trace.place = Place::Gone(Some(why.clone()));
             }
@@ -185,8 +186,8 @@ impl ZoneDriver {
         Ok(why)
     }
 
-    /// Deletes a machine that the cloud could not make. The answer is why. One that a guest has written to is kept: whoever
-    /// runs the cloud may bring it back.
+    /// Deletes a machine that failed to launch, and returns the launch error. A machine that a guest has written to is
+    /// kept, since the cloud's operator may restore it.
     pub(super) async fn give_up(
         &self,
         order: &Order,
@@ -203,7 +204,7 @@ impl ZoneDriver {
         Ok(why)
     }
 
-    /// Ends a VM's machine and all that was rented with it, and looks whether anything is left.
+    /// Deletes a VM's machine with its attached resources, then any leftovers that are still listed.
     pub(super) async fn release_machine(&self, vm: VmId, fence: Fence) -> Result<(), DriverError> {
         let found = self.look(vm).await?;
         let since = self.memory.of(vm, |trace| trace.since).unwrap_or(fence);
@@ -214,7 +215,7 @@ impl ZoneDriver {
                 tracing::info!(zone = self.zone, machine = machine.id, "released a machine");
             }
             Look::Missing => return Err(doubt(vm)),
-            // Nothing is left of an adopted machine: whatever has its tags is a person's copy of it.
+            // An adopted machine has no leftovers: anything with its tags is a user's copy.
             Look::Gone(_) if is_adopted(vm) => {}
             Look::Gone(_) => self.delete(&key, None).await?,
         }
@@ -238,7 +239,7 @@ impl ZoneDriver {
         }
     }
 
-    /// Has a machine deleted, or what is left of one that is gone.
+    /// Requests deletion of a machine, or without `id` of everything under the key.
     pub(super) async fn delete(&self, key: &Key, id: Option<&str>) -> Result<(), DriverError> {
         match self.answer(self.change()?, self.cloud().delete(key, id)).await {
             Err(error) if error.kind != ErrorKind::NotFound => Err(error),
@@ -253,7 +254,7 @@ impl ZoneDriver {
         }
     }
 
-    /// Waits until a machine is as expected.
+    /// Polls a machine until the predicate holds, for at most `SETTLES`.
     pub(super) async fn wait(
         &self,
         id: &str,
@@ -274,7 +275,7 @@ impl ZoneDriver {
         }
     }
 
-    /// Whether something may still be changed under the zone's lease.
+    /// Returns the guard for a change, or fails if the zone's lease is about to expire.
     pub(super) fn change(&self) -> Result<Change<'_>, DriverError> {
         if (self.left)() >= LEASE_LEFT {
             return Ok(self.region.change());
@@ -283,7 +284,7 @@ impl ZoneDriver {
         Err(DriverError::new(ErrorKind::Transient, message))
     }
 
-    /// What the cloud answers to a request that changes something.
+    /// Awaits a change. A timeout becomes `Ambiguous`.
     pub(super) async fn answer<T>(
         &self,
         _change: Change<'_>,

@@ -1,4 +1,4 @@
-//! What is done with a machine that was rented: its guest is stopped and restarted.
+//! Stops and reboots rented machines.
 
 use std::time::Duration;
 
@@ -17,9 +17,9 @@ use super::{
 use crate::{Machine, State};
 
 impl ZoneDriver {
-    /// Has a guest end: asks it to, or cuts its power and waits until it has.
+    /// Asks a guest to shut down, or cuts its power and waits until it has stopped.
     pub(super) async fn stop(&self, vm: VmId, how: Ended) -> Result<(), DriverError> {
-        /// A guest that does not listen is asked again after that.
+        /// Interval at which a shutdown request is repeated.
         const AGAIN: Duration = Duration::from_secs(10);
         let (machine, force) = (self.machine_of(vm).await?, how == Ended::Killed);
         let changing = machine.state == State::Changing;
@@ -43,7 +43,7 @@ impl ZoneDriver {
             tracing::info!(zone = self.zone, machine = machine.id, force, "stopping a machine");
         }
         match answer {
-            // It is on its way already.
+            // A conflict is ignored if the machine is already changing state.
             Err(error) if !changing || error.kind != ErrorKind::Conflict => return Err(error),
             Ok(()) | Err(_) => {}
         }
@@ -54,7 +54,7 @@ impl ZoneDriver {
         Ok(())
     }
 
-    /// Restarts a guest, which executes all the while as far as anybody sees.
+    /// Reboots a guest. It is reported as running throughout.
     pub(super) async fn restart(&self, vm: VmId, force: bool) -> Result<(), DriverError> {
         let machine = self.running(vm).await?;
         let request = match force {
@@ -70,7 +70,7 @@ impl ZoneDriver {
         Ok(())
     }
 
-    /// The machine of a VM whose guest must execute.
+    /// Returns a VM's machine. Fails unless its guest is running.
     pub(super) async fn running(&self, vm: VmId) -> Result<Machine, DriverError> {
         let machine = self.machine_of(vm).await?;
         let seen = self.memory.of(vm, |trace| trace.guest.see(machine.state));
@@ -80,7 +80,7 @@ impl ZoneDriver {
         Err(DriverError::new(ErrorKind::Conflict, format!("the guest of VM {vm} does not run")))
     }
 
-    /// The machine of a VM that must have one.
+    /// Returns a VM's machine. Fails if none is found.
     pub(super) async fn machine_of(&self, vm: VmId) -> Result<Machine, DriverError> {
         match self.look(vm).await? {
             Look::There(machine) => Ok(machine),

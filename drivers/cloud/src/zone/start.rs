@@ -26,7 +26,7 @@ pub(super) struct Delay {
     why: String,
 }
 
-/// Whether the cloud has said no, so that repeating the request soon is useless.
+/// Whether the cloud has refused definitely, so that an early retry is useless.
 const fn is_refusal(error: &DriverError) -> bool {
     matches!(error.kind, ErrorKind::Permanent | ErrorKind::Capacity | ErrorKind::Quota)
 }
@@ -136,7 +136,7 @@ impl ZoneDriver {
         Err(error)
     }
 
-    /// Gives a machine another type. Some clouds want that confirmed, and take a second request for it.
+    /// Changes a machine's type. Some clouds need a second request as confirmation.
     async fn resize(&self, id: &str, machine: &str) -> Result<(), DriverError> {
         let is_settled = |it: &Machine| it.state != State::Changing;
         for _ in 0..2 {
@@ -152,7 +152,7 @@ impl ZoneDriver {
                 return Ok(());
             }
         }
-        // nova does that if the new disk would be smaller, or no host has room.
+        // nova does this if the new disk would be smaller, or no host has capacity.
         let message = "the cloud accepted the resize and then undid it";
         Err(DriverError::new(ErrorKind::Permanent, message))
     }
