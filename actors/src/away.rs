@@ -1,12 +1,12 @@
-//! A node that is to stop says for how long its hosts are to be left alone. If its machine goes down, their guests are
-//! shut down before.
+//! Planned absence: before a node stops, it extends its hosts' leases. If its machine is shutting down, it also shuts
+//! their guests down.
 //!
 //! ```text
-//! the staff has ended ─▶ Away, in the log ─▶ the guards are told ─▶ guests shut down, with their machine ─▶ the node ends
+//! actors stopped ─▶ Away is committed ─▶ guards get the new deadline ─▶ guests shut down (machine only) ─▶ node exits
 //! ```
 //!
-//! In this order nothing is done about a host too early: its lease is extended before its guard lets guests live for
-//! longer. What is lost in between leaves guests with the time that they had.
+//! This order prevents an early failover: the lease is extended before the guard lets guests run for longer. If a step
+//! fails, the guests keep their previous deadline.
 
 use std::{sync::Arc, time::Duration};
 
@@ -32,9 +32,9 @@ use crate::{
 /// Why a node stops.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Leave {
-    /// Somebody wants it to: guests run on.
+    /// Only the node stops. Guests keep running.
     Node,
-    /// Its machine goes down.
+    /// Its machine is shutting down.
     Machine,
 }
 
@@ -47,16 +47,17 @@ impl Leave {
     }
 }
 
-/// How long the cluster may take to decide: without a majority it does not.
+/// Timeout for committing the absence, which never succeeds without a quorum.
 const DECIDES_WITHIN: Duration = Duration::from_secs(3);
-/// How often a guard that does not answer is asked.
+/// Attempts to reach a guard.
 const TRIES: usize = 3;
-/// Guests of one host that are acted on at one time.
+/// Limit of concurrent driver calls per host.
 const PARALLEL: usize = 32;
-/// Between two requests to a guest that does not shut down.
+/// Interval between shutdown requests to a guest.
 const PAUSE: Duration = Duration::from_secs(1);
 
-/// Takes leave, after the node's staff has ended: nobody else may renew a lease or act on a guest here meanwhile.
+/// Announces the absence, and shuts guests down if the machine does. Call it after the actors have stopped: nothing
+/// else on this node may renew a lease or act on a guest meanwhile.
 pub async fn leave(store: &Store, hosts: &[Arc<LocalHost>], why: Leave) {
     let held = guarding::renewable(store, hosts);
     for rows in held.chunks(limit::BATCH_MAX) {
@@ -133,7 +134,7 @@ async fn tell_guard(local: &LocalHost, warrant: Warrant) -> Result<(), String> {
     Err(failure)
 }
 
-/// Says how long the guests of a host have that could not be announced to be away.
+/// Warns that a host's lease was not extended, with the time left until its guard ends the guests.
 fn warn(local: &LocalHost, why: &str) {
     match local.held_for() {
         Some(left) => tracing::warn!(
@@ -146,8 +147,8 @@ fn warn(local: &LocalHost, why: &str) {
     }
 }
 
-/// Has all guests of a host shut down, each asked at once and given its grace, and cuts the power of those that do not.
-/// What is seen is not reported: the cluster knows that they go down with their machine.
+/// Shuts down all guests of a host concurrently, and powers off those that exceed the grace period. Reports nothing:
+/// the cluster knows that they shut down with their machine.
 async fn shut_down(state: &State, local: &Arc<LocalHost>, lease: Fence) {
     let grace = Duration::from_millis(state.setting(Key::StopGraceMs));
     let room = Arc::new(Semaphore::new(PARALLEL));
@@ -163,7 +164,7 @@ async fn shut_down(state: &State, local: &Arc<LocalHost>, lease: Fence) {
     tracing::info!(host = %local.name, killed, "all guests were shut down or powered off");
 }
 
-/// A guest whose machine goes down.
+/// A guest whose machine is shutting down.
 struct Guest {
     local: Arc<LocalHost>,
     vm: VmId,
@@ -173,7 +174,7 @@ struct Guest {
 }
 
 impl Guest {
-    /// Whether its power had to be cut.
+    /// Shuts the guest down. Returns whether it had to be powered off.
     async fn shut_down(&self, grace: Duration) -> bool {
         let mut until = None;
         loop {
@@ -181,7 +182,7 @@ impl Guest {
                 let _room = self.room.acquire().await;
                 self.ask().await
             };
-            // The grace begins when it has been asked.
+            // The grace period starts after the first request.
             let until = *until.get_or_insert_with(|| Instant::now() + grace);
             match asked {
                 Ok(true) => return false,
@@ -200,14 +201,14 @@ impl Guest {
         true
     }
 
-    /// Asks it to shut down; whether it is at rest.
+    /// Asks the guest to shut down. Returns whether there is nothing left to shut down.
     async fn ask(&self) -> Result<bool, DriverError> {
         let (driver, vm, fence) = (&self.local.driver, self.vm, self.fence);
         match within(driver.observe(vm)).await?.observed {
             Observed::Running => within(driver.shutdown(vm, fence)).await?,
-            // It cannot answer; it is resumed so that it may shut down in order.
+            // A paused guest cannot react. Resume it so that it can shut down cleanly.
             Observed::Paused => within(driver.resume(vm, fence, self.lease)).await?,
-            // One that has just come may not execute before the cluster says so.
+            // A guest that is migrating in must not run before the switch is committed.
             Observed::Absent
             | Observed::Ready
             | Observed::Stopped(_)

@@ -1,18 +1,18 @@
-//! The disk that a directory is on, as an ordinary user meets it: what is kept for root counts nowhere.
+//! Disk usage of a directory's file system, excluding the blocks reserved for root.
 
 use std::path::Path;
 
-/// What a disk has, bytes.
+/// The size and free space of a file system.
 #[derive(Clone, Copy, Debug)]
 pub struct Disk {
-    /// What can still be written.
+    /// Space available to unprivileged users.
     pub free_bytes: u64,
-    /// That and what is used.
+    /// Free plus used space.
     pub whole_bytes: u64,
 }
 
 impl Disk {
-    /// That of a directory, if it can be asked.
+    /// Returns the usage of the file system that contains `directory`; `None` if `statvfs` fails.
     #[must_use]
     pub fn of(directory: &Path) -> Option<Disk> {
         let disk = rustix::fs::statvfs(directory).ok()?;
@@ -29,7 +29,7 @@ impl Disk {
     }
 }
 
-/// Its use, percent. A disk that cannot be asked counts as empty: its errors show elsewhere.
+/// Returns the used space, percent. 0 if it cannot be determined; such errors surface elsewhere.
 #[must_use]
 pub fn used_percent(directory: &Path) -> u8 {
     let Some(disk) = Disk::of(directory) else { return 0 };
@@ -38,8 +38,8 @@ pub fn used_percent(directory: &Path) -> u8 {
     u8::try_from(percent).unwrap_or(100)
 }
 
-/// Whether it can take so many bytes and be less full than `percent_max`. One that cannot be asked
-/// can: its errors show elsewhere.
+/// Whether `bytes` more keep the usage within `percent_max`. True if it cannot be determined; such errors surface
+/// elsewhere.
 pub(crate) fn has_room(directory: &Path, bytes: u64, percent_max: u8) -> bool {
     let Some(disk) = Disk::of(directory) else { return true };
     disk.used_bytes().saturating_add(bytes) <= disk.whole_bytes / 100 * u64::from(percent_max)

@@ -1,10 +1,10 @@
-//! What a routine has done for several hosts or regions at once, so that one that does not answer delays no other.
+//! Concurrent tasks for several hosts or regions, so that an unresponsive one does not delay the others.
 
 use std::{collections::BTreeMap, mem};
 
 use tokio::task::JoinHandle;
 
-/// Tasks that are under way, one for each key at most. They end with their owner.
+/// Running tasks, at most one per key. They are aborted on drop.
 pub(crate) struct Errands<K, T>(BTreeMap<K, JoinHandle<T>>);
 
 impl<K, T> Default for Errands<K, T> {
@@ -20,7 +20,7 @@ impl<K, T> Drop for Errands<K, T> {
 }
 
 impl<K: Ord, T: Send + 'static> Errands<K, T> {
-    /// Begins a task, unless the last one with this key is still under way.
+    /// Starts a task, unless one with this key is running or has not been collected yet.
     pub(crate) fn begin(&mut self, key: K, task: impl Future<Output = T> + Send + 'static) {
         self.0.entry(key).or_insert_with(|| tokio::spawn(task));
     }
@@ -29,7 +29,7 @@ impl<K: Ord, T: Send + 'static> Errands<K, T> {
         self.0.is_empty()
     }
 
-    /// What has come of those that have ended since the last time.
+    /// Collects the results of the tasks that have ended since the last call.
     pub(crate) async fn ended(&mut self) -> Vec<(K, T)> {
         let all = mem::take(&mut self.0).into_iter();
         let (ended, others): (BTreeMap<_, _>, _) = all.partition(|(_, task)| task.is_finished());
@@ -52,7 +52,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn one_that_hangs_delays_no_other() {
+    async fn hanging_task_does_not_delay_others() {
         let mut errands = Errands::default();
         errands.begin("hangs", pending());
         for turn in 0..3 {

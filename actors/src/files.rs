@@ -1,5 +1,4 @@
-//! The files of images on this node, named by their content. Hosts boot from them; other nodes
-//! fetch them from here.
+//! This node's image files, named by their SHA-256. Its hosts boot from them, and peers fetch them.
 
 use std::{
     collections::{BTreeMap, BTreeSet, HashMap},
@@ -27,27 +26,27 @@ use tokio::io::AsyncWriteExt;
 
 use crate::disk;
 
-/// How long an instance waits for a file before it looks again at whether it is still wanted.
+/// Longest wait for a file, after which the instance's next action is re-evaluated.
 const PATIENCE: Duration = Duration::from_secs(10);
-/// How long a file stays that no image has: its image may be about to be made.
+/// How long a file is kept that no image uses. Its image may be about to be created.
 const UNNEEDED_AFTER: Duration = Duration::from_secs(3_600);
-/// Ends the name of a file that is not whole.
+/// Extension of an incomplete file.
 const PARTIAL: &str = "tmp";
 
-/// The copies on one node.
+/// The image files on one node.
 pub struct ImageFiles {
     directory: PathBuf,
-    /// One turn per file: who comes second finds it there.
+    /// One lock per file, so that it is fetched only once.
     turns: Mutex<HashMap<Digest, Arc<tokio::sync::Mutex<()>>>>,
     /// Bytes that were announced and are not yet written.
     expected: Arc<AtomicU64>,
 }
 
 impl ImageFiles {
-    /// Opens the directory, and drops what was not whole when the node ended.
+    /// Opens the directory, and removes incomplete files from the last run.
     ///
     /// # Errors
-    /// When it cannot be made or read.
+    /// If the directory cannot be created or read.
     pub fn open(directory: &Path) -> std::io::Result<ImageFiles> {
         std::fs::create_dir_all(directory)?;
         for entry in std::fs::read_dir(directory)? {
@@ -60,20 +59,20 @@ impl ImageFiles {
         Ok(ImageFiles { directory, turns: Mutex::default(), expected: Arc::default() })
     }
 
-    /// Where a file lies, if it is here; its image is about to be made, so it stays for a while.
+    /// Returns a file's path if it exists, and touches it so that it is kept until its image is created.
     #[must_use]
     pub fn hold(&self, file: Digest) -> Option<PathBuf> {
         let path = self.path(file)?;
         touch(&path).ok().map(|()| path)
     }
 
-    /// Where a file lies, if it is here.
+    /// Returns a file's path if it exists.
     #[must_use]
     pub fn path(&self, file: Digest) -> Option<PathBuf> {
         Some(self.directory.join(file.to_string())).filter(|path| path.exists())
     }
 
-    /// How a file begins, if it is here: what [`content::check`] wants to see.
+    /// Returns the start of a file, as [`content::check`] needs it. `None` if it is missing or unreadable.
     #[must_use]
     pub fn head(&self, file: Digest) -> Option<Vec<u8>> {
         let mut head = Vec::new();
@@ -81,26 +80,26 @@ impl ImageFiles {
         file.take(content::HEAD_BYTES as u64).read_to_end(&mut head).ok().map(|_| head)
     }
 
-    /// Leaves an empty file of this name, for as long as files stay that no image has.
+    /// Creates an empty marker file with this name. It expires like any file that no image uses.
     ///
     /// # Errors
-    /// When it cannot be written.
+    /// If it cannot be written.
     pub fn note(&self, name: Digest) -> Result<(), DriverError> {
         let written = std::fs::File::create(self.directory.join(name.to_string()));
         written.map(drop).map_err(|error| io(&error))
     }
 
-    /// The size of the disk that an image brings, MiB, when it is not known yet and its file is here.
+    /// Returns the size of an image's disk, MiB, if it is not recorded yet and the file is on this node.
     pub(crate) fn measure(&self, image: &Image) -> Option<u32> {
         let disk = image.disk().filter(|_| image.disk_mib == 0)?;
-        // What is no disk was taken before anybody looked; its VMs say so.
+        // An invalid disk predates this check. Its VMs report the error.
         content::check(disk.part, &self.head(disk.sha256)?, disk.size_bytes).ok()
     }
 
-    /// Begins to write a file: of this content, if it is known yet.
+    /// Starts writing a file. `file` is its expected SHA-256, if known.
     ///
     /// # Errors
-    /// [`ErrorKind::Capacity`] when the disk would be fuller than the cluster allows.
+    /// [`ErrorKind::Capacity`] if the disk would be more than `full_percent` full.
     pub async fn receive(
         &self,
         full_percent: u64,
@@ -125,17 +124,17 @@ impl ImageFiles {
         Ok(Incoming { file, left, directory, partial, writer, hasher, unsynced })
     }
 
-    /// Whether all files of an image are here; then where they lie.
+    /// Returns the paths of an image's files; `None` if any is missing.
     pub(crate) fn paths(&self, image: &Image) -> Option<BTreeMap<Digest, PathBuf>> {
         let files = image.files.iter();
         files.map(|file| Some((file.sha256, self.path(file.sha256)?))).collect()
     }
 
-    /// Fetches what is missing of an image from a node that has it. A file that takes long comes all
-    /// the same, when nobody waits for it any more.
+    /// Fetches the missing files of an image from a peer. A slow download continues in the background after this has
+    /// returned.
     ///
     /// # Errors
-    /// When no node gives it, or it is still on its way.
+    /// If no peer provides a file, or the download is still running.
     pub(crate) async fn bring(
         self: &Arc<Self>,
         store: &Store,
@@ -180,7 +179,7 @@ impl ImageFiles {
         let view = store.view();
         let mut holders: Vec<_> =
             image.holders.iter().copied().filter(|holder| *holder != store.node()).collect();
-        // Not all from the same one.
+        // Spread the downloads over the holders.
         if !holders.is_empty() {
             let first = usize::try_from(store.node()).unwrap_or(0) % holders.len();
             holders.rotate_left(first);
@@ -209,8 +208,8 @@ impl ImageFiles {
         Err(DriverError::new(ErrorKind::Transient, message))
     }
 
-    /// The files that no image has had for some time: a file's time of change is when it was last
-    /// known to be needed.
+    /// Returns the files that no image has used for an hour. A file's modification time records when it was last known
+    /// to be in use.
     pub(crate) fn unneeded(&self, state: &State) -> std::io::Result<Vec<PathBuf>> {
         let files = state.images.values().flat_map(|image| &image.files);
         let needed: BTreeSet<String> = files.map(|file| file.sha256.to_string()).collect();
@@ -223,7 +222,7 @@ impl ImageFiles {
             }
             let metadata = entry.metadata()?;
             let age = metadata.modified()?.elapsed().unwrap_or_default();
-            // Drivers give it a second name beside each disk that rests on it: of VMs that the cluster does not know too.
+            // Drivers hard-link the file beside each disk that it backs, also for VMs unknown to the cluster.
             if needed.contains(&name) || metadata.nlink() > 1 {
                 if age > UNNEEDED_AFTER / 4 {
                     touch(&entry.path())?;
@@ -254,9 +253,9 @@ async fn copy(
     Ok(())
 }
 
-/// A file that is being written. Dropped before [`Incoming::finish`] it leaves nothing.
+/// A file being written. It is deleted if this is dropped before [`Incoming::finish`].
 pub struct Incoming {
-    /// What it must be; nothing for whoever learns that here.
+    /// The expected SHA-256; `None` if it is not known in advance.
     file: Option<Digest>,
     left: Left,
     directory: PathBuf,
@@ -267,7 +266,7 @@ pub struct Incoming {
     unsynced: u64,
 }
 
-/// What is still to come of a file. Room is kept for it on the disk.
+/// The bytes of a file that are still to come. Disk space is reserved for them.
 struct Left {
     bytes: u64,
     expected: Arc<AtomicU64>,
@@ -302,12 +301,12 @@ impl Incoming {
         self.left.bytes
     }
 
-    /// Writes what comes next.
+    /// Appends a chunk.
     ///
     /// # Errors
-    /// [`ErrorKind::Permanent`] when more comes than was announced.
+    /// [`ErrorKind::Permanent`] if the file gets longer than announced.
     pub async fn write(&mut self, piece: &[u8]) -> Result<(), DriverError> {
-        // Bit by bit: the last sync must not take minutes.
+        // Sync as data arrives, so that the final sync does not take minutes.
         const SYNC_BYTES: u64 = 64 << 20;
         let count = piece.len() as u64;
         self.left.take(count).ok_or_else(|| wrong("is longer than announced"))?;
@@ -321,10 +320,10 @@ impl Incoming {
         Ok(())
     }
 
-    /// Checks the file, leaves it on the disk and gives it its name, which is the answer.
+    /// Verifies and syncs the file, and renames it to its SHA-256, which is returned.
     ///
     /// # Errors
-    /// [`ErrorKind::Permanent`] when it is another file than was announced.
+    /// [`ErrorKind::Permanent`] if its size or hash is not as announced.
     pub async fn finish(mut self) -> Result<Digest, DriverError> {
         if self.left.bytes > 0 {
             return Err(wrong(&format!("ends {} bytes too early", self.left.bytes)));
@@ -333,7 +332,7 @@ impl Incoming {
         if let Some(file) = self.file.filter(|file| *file != found) {
             return Err(wrong(&format!("has the SHA-256 {found}, not {file}")));
         }
-        // It may be here already. Disks rest on that copy, and a second one would take its room again.
+        // Keep an existing copy: disks are hard-linked to it, so replacing it would use the space twice.
         let path = self.directory.join(found.to_string());
         if touch(&path).is_ok() {
             return Ok(found);

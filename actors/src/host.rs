@@ -1,7 +1,7 @@
-//! One host, a machine or a zone of a provider: keeps its lease, finds out what its instances need, and has it done.
+//! The actor of one host, a machine or a provider's zone: acquires its lease and reconciles its instances.
 //!
-//! It looks at what changed since it looked last, and at everything when it starts, when it missed
-//! something, and now and then. What is to be done comes from `next_action` alone.
+//! Each pass checks the instances that changed since the last one. All are checked at the start, after missed events,
+//! and periodically. Only `next_action` decides what to do.
 
 mod act;
 mod claim;
@@ -55,21 +55,21 @@ use timed_waits::TimedWaits;
 use volumes::VolumeErrands;
 use work_queue::WorkQueue;
 
-/// Between two looks at what tells nobody when it is over.
+/// Polling interval for work whose completion sends no event.
 const INTERVAL: Duration = Duration::from_millis(500);
-/// Least time from one look to the next: the first of many changes is looked at at once, the others together.
+/// Least time between two passes. The first of many changes is handled at once, the rest as a batch.
 const PAUSE: Duration = Duration::from_millis(25);
-/// Between two looks at everything the driver has.
+/// Interval between comparisons of all the driver's instances with the state.
 const SWEEP_INTERVAL: Duration = Duration::from_secs(10);
-/// After an action that keeps failing.
+/// Delay after an action has failed repeatedly.
 const RETRY: Duration = Duration::from_secs(10);
-/// After a provider has refused for good to release a machine: an admin must act first.
+/// Delay after a provider has permanently refused to release a machine. An admin must act first.
 const RETRY_BLOCKED: Duration = Duration::from_secs(60);
-/// Between two requests to a guest that does not shut down.
+/// Interval between shutdown requests to a guest.
 const ASK_AGAIN: Duration = Duration::from_secs(1);
-/// Between two looks at a machine that a provider makes, changes or ends.
+/// Polling interval for a machine that a provider is creating, changing or deleting.
 const LOOK_AGAIN: Duration = Duration::from_secs(5);
-/// Between two questions for one operation.
+/// Least time between two probes for one operation.
 const REASK: Duration = Duration::from_secs(1);
 
 pub(crate) const NAME: &str = "host";
@@ -81,40 +81,40 @@ pub(crate) struct HostActor {
 pub(crate) struct HostState {
     tools: Tools,
     parallel: usize,
-    /// What was looked at last; nothing before the first look.
+    /// The revision of the last pass. `None`: the next pass checks all instances.
     seen: Option<Revision>,
-    /// Instances to look at again at a time.
+    /// Instances to recheck, by time.
     due: BTreeSet<(Instant, InstanceId)>,
     waits: TimedWaits,
-    /// Instances to look at as soon as there is room.
+    /// Instances to check as soon as fewer than `parallel` actions are running.
     ready: WorkQueue,
-    /// Guests that are asked to shut down.
+    /// The grace periods of guests that were asked to shut down.
     shutdown_grace: ShutdownGrace,
     working: BTreeMap<InstanceId, ActorId>,
-    /// Questions that are under way; after a failure, when each may be asked again.
+    /// Running probes. `asked` has the time at which each was last started.
     asking: BTreeMap<OperationId, ActorId>,
     asked: BTreeMap<OperationId, Instant>,
     changes: tokio::sync::broadcast::Receiver<VmId>,
     stops: watch::Receiver<bool>,
     next_sweep: Instant,
     next_look: Instant,
-    /// Before that nothing is told of how full disks are.
+    /// Earliest time for the next report of disk usage.
     next_word: Instant,
-    /// Whether the disks on the host were seen to be its own since this actor was started.
+    /// Whether this actor has verified that the disks on the host belong to it.
     owned: bool,
-    /// How many instances that are not placed here were left as they are, as was told last.
+    /// Number of orphans left untouched by the last sweep. An increase is logged.
     staying: usize,
     volumes: VolumeErrands,
-    /// Machines rented for no VM, by what they are deleted by, and since when each look has found them.
+    /// Rented machines without a VM, by orphan id, and since when every sweep has found them.
     unwanted: BTreeMap<String, Instant>,
-    /// Those from before a restore that do not run, or did not once: people may start them.
+    /// Machines from before a restore that were seen stopped. Users may restart them; they are not shut down again.
     ended: BTreeSet<String>,
     claim: Claim,
     regrant: Option<regrant::Regrant>,
 }
 
 impl HostActor {
-    /// Starts with a host. If that is a zone, `provider` is the row that its driver was made for.
+    /// Starts the actor of a host. For a zone, `provider` is the row from which its driver was created.
     pub(crate) async fn start(
         context: Arc<NodeContext>,
         host: Arc<LocalHost>,
@@ -168,7 +168,7 @@ impl Actor for HostActor {
         Ok(state)
     }
 
-    /// One look for each message; the next message comes from here.
+    /// Runs one pass, and sends itself the message for the next.
     async fn handle(
         &self,
         me: ActorRef<Wake>,
@@ -183,7 +183,7 @@ impl Actor for HostActor {
         let seen = view.happened();
         let mut acts = state.hold_lease(&view.state).await;
         if acts && state.seen.is_none() {
-            // After a restart this node's state may be behind, and what it wanted long over.
+            // After a restart this node's state may be stale, with a desired state that is long obsolete.
             match state.tools.store.read(Consistency::Linearizable).await {
                 Ok(newest) => {
                     acts =
@@ -208,7 +208,7 @@ impl Actor for HostActor {
         let changed = tokio::select! {
             _ = tokio::time::timeout_at(wake, views.wait_for(|view| view.happened() != seen)) => None,
             changed = state.changes.recv() => Some(changed),
-            // That is a message, and comes through after this one.
+            // Return, so that the actor can handle its stop message.
             _ = state.stops.wait_for(|stops| *stops) => None,
         };
         if let Some(changed) = changed {
@@ -236,7 +236,7 @@ impl Actor for HostActor {
 }
 
 impl HostState {
-    /// Starts work on instances that need some, as far as there is room.
+    /// Starts actions on the instances that need one, up to the `parallel` limit.
     async fn dispatch(&mut self, me: &ActorRef<Wake>, state: &State) {
         let mut later = state.clone();
         while self.working.len() < self.parallel {
@@ -250,7 +250,8 @@ impl HostState {
                 continue;
             };
             let waited_ms = self.waits.end(id, state.now_ms);
-            // Of a twin only entries tell: while none come, as on a node that is cut off, waiting proves nothing.
+            // Only log entries reveal a duplicate guest. Without them, as on a partitioned node, waiting proves
+            // nothing.
             later.now_ms = if state.may_have_a_twin(instance) { state.now_ms } else { waited_ms };
             let action = self.shutdown_grace.judge(id, later.next_action(instance));
             match action {
@@ -279,7 +280,7 @@ impl HostState {
         }
     }
 
-    /// Has one thing done, or just seen, by an actor of its own.
+    /// Spawns an actor that runs `action` on the instance, or only observes it if there is none.
     async fn work(
         &mut self,
         me: &ActorRef<Wake>,
@@ -297,7 +298,7 @@ impl HostState {
         }
     }
 
-    /// Has the driver asked what operations want to know; again after a while, while they want to.
+    /// Starts the probes that operations are waiting for, and repeats them while they wait.
     async fn ask(&mut self, me: &ActorRef<Wake>, state: &State) {
         let wanted: Vec<_> = state.asked_of(self.tools.host.id).take(self.parallel).collect();
         self.asked.retain(|operation, _| wanted.contains(operation));

@@ -1,4 +1,4 @@
-//! Panics that a test plants, to show that whoever supervises an actor starts it again. A release has none.
+//! Panics that tests inject, to show that supervisors restart actors. Only in debug builds.
 
 use std::{
     path::PathBuf,
@@ -6,17 +6,17 @@ use std::{
     time::Duration,
 };
 
-/// What such a panic says: the lab looks for it in logs.
+/// The panic message. The lab searches logs for it.
 const WORDS: &str = "a test planted this panic";
-/// Actors that panic each time.
+/// Number of panics per trigger.
 const EACH_TIME: usize = 5;
-/// Between two looks whether a test wants some.
+/// Polling interval for the trigger file.
 const LOOK: Duration = Duration::from_millis(100);
 
 static DUE: AtomicUsize = AtomicUsize::new(0);
 
-/// Has the next few actors that do something panic whenever the file appears that `NOVACRON_TEST_PANICS` names;
-/// it is removed then.
+/// Watches the file named by `NOVACRON_TEST_PANICS`. Whenever it appears, removes it and makes the next few active
+/// actors panic.
 pub fn watch() {
     let Some(file) = std::env::var_os("NOVACRON_TEST_PANICS").map(PathBuf::from) else { return };
     if !cfg!(debug_assertions) {
@@ -32,7 +32,7 @@ pub fn watch() {
     });
 }
 
-/// Where an actor panics, if one is due.
+/// Panics if an injected panic is pending.
 pub(crate) fn may_panic() {
     let one_less = |due: usize| due.checked_sub(1);
     if DUE.try_update(Ordering::Relaxed, Ordering::Relaxed, one_less).is_ok() {

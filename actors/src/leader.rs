@@ -22,7 +22,7 @@ use fencing::Fencers;
 use membership::Observer;
 use place::Placer;
 
-/// From one beat to the next.
+/// Interval between ticks.
 const INTERVAL: Duration = Duration::from_secs(1);
 
 pub(crate) struct Leader {
@@ -73,7 +73,7 @@ impl Stepper for Leader {
             ticks.send_if_modified(|term| term.take().is_some());
             *duties = Duties::default();
         }
-        // What happens wakes it, another leader too; else the clock does.
+        // Wake at the next event or change of leader, or at the timer.
         let news = views.wait_for(|view| view.happened() != seen);
         let _ = tokio::time::timeout_at(wake, news).await;
         tokio::time::sleep_until(begun + duties.placer.pause()).await;

@@ -1,11 +1,10 @@
-//! What this machine uses, as its kernel counts it.
+//! This machine's resource usage, from `/proc`.
 
 use std::path::Path;
 
 use drivers::Usage;
 
-/// What it has used since it booted; none when the kernel does not say. It reads files: not for a thread that others
-/// wait for.
+/// Returns the usage counters since boot and the memory in use; `None` if `/proc` cannot be read. Blocks on file I/O.
 pub(crate) fn usage() -> Option<Usage> {
     let read = |file: &str| std::fs::read_to_string(file).ok();
     let ticks_per_second = rustix::param::clock_ticks_per_second();
@@ -19,22 +18,22 @@ pub(crate) fn usage() -> Option<Usage> {
     Some(Usage { network_received_bytes: received, network_sent_bytes: sent, ..usage })
 }
 
-/// Whether there is a device below: what goes through a bridge, a bond, a tap or a volume on disks is counted where it
-/// comes to one.
+/// Returns a test for physical devices. Traffic through a bridge, bond, tap or logical volume is counted only at the
+/// physical device.
 fn is_hardware(class: &str) -> impl Fn(&str) -> bool {
     move |name| Path::new(class).join(name).join("device").exists()
 }
 
-/// Time in which processors did something.
+/// Returns the busy time of all CPUs, clock ticks.
 fn cpu_ticks(stat: &str) -> Option<u64> {
     let all = stat.lines().next()?.strip_prefix("cpu ")?.split_whitespace();
     let ticks: Vec<u64> = all.map_while(|ticks| ticks.parse().ok()).collect();
-    // User, nice, system, idle, waiting for disks, interrupts, soft ones, taken by others. Guests are a part of user.
+    // Columns: user, nice, system, idle, iowait, irq, softirq, steal. User time includes guests.
     let [user, nice, system, _, _, interrupts, soft, ..] = ticks[..] else { return None };
     Some(user + nice + system + interrupts + soft)
 }
 
-/// What is not to be had any more.
+/// Returns total minus available memory.
 fn memory_mib(meminfo: &str) -> Option<u64> {
     let kib = |name: &str| {
         let line = meminfo.lines().find_map(|line| line.strip_prefix(name))?;
@@ -43,7 +42,7 @@ fn memory_mib(meminfo: &str) -> Option<u64> {
     Some(kib("MemTotal:")?.saturating_sub(kib("MemAvailable:")?) / 1_024)
 }
 
-/// What whole disks have read and written.
+/// Sums the bytes read and written by whole physical disks.
 fn disks(diskstats: &str, is_hardware: impl Fn(&str) -> bool) -> Usage {
     const SECTOR_BYTES: u64 = 512;
     let mut usage = Usage::default();
@@ -58,7 +57,7 @@ fn disks(diskstats: &str, is_hardware: impl Fn(&str) -> bool) -> Usage {
     usage
 }
 
-/// Received and sent over network cards.
+/// Sums the bytes received and sent by physical NICs.
 fn network(dev: &str, is_hardware: impl Fn(&str) -> bool) -> (u64, u64) {
     let mut sum = (0, 0);
     for line in dev.lines() {
@@ -79,7 +78,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_the_kernel_says_is_understood() {
+    fn proc_files_are_parsed() {
         assert_eq!(cpu_ticks("cpu  10 1 20 1000 50 2 3 0 5 0\ncpu0 1"), Some(36));
         assert_eq!(cpu_ticks("intr 1"), None);
         let memory = "MemTotal:       24576 kB\nMemFree: 1 kB\nMemAvailable:   4096 kB\n";

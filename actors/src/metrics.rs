@@ -1,4 +1,4 @@
-//! What is measured of the staff.
+//! The actors' metrics.
 
 use std::time::Instant;
 
@@ -72,7 +72,7 @@ pub(crate) static CANARY: Histogram<2> = Histogram::new(
     SECONDS,
 );
 
-/// Everything that is measured of the staff.
+/// All metrics of the actors.
 pub static INVENTORY: &[Described] = &[
     ACTORS.described(),
     FAILURES.described(),
@@ -84,17 +84,17 @@ pub static INVENTORY: &[Described] = &[
     CANARY.described(),
 ];
 
-/// An actor of this kind is at work until what is returned is dropped.
+/// Counts an actor of this kind as running until the result is dropped.
 pub(crate) fn at_work(actor: &'static str) -> Present {
     ACTORS.enter([actor])
 }
 
-/// One of this kind ended otherwise than it should.
+/// Counts a failure of an actor of this kind.
 pub(crate) fn failed(actor: &'static str) {
     FAILURES.of([actor]).increment(1);
 }
 
-/// Tells an actor to go on; it knows since when it lies in the mailbox.
+/// The message that triggers an actor's next step. Holds the time at which it was sent.
 pub(crate) struct Wake(Instant);
 
 impl Wake {
@@ -102,7 +102,7 @@ impl Wake {
         Wake(Instant::now())
     }
 
-    /// It is handled now.
+    /// Records how long the message waited in the mailbox.
     pub(crate) fn taken(&self, actor: &'static str) {
         MAILBOX_AGE.of([actor]).record(self.0.elapsed().as_secs_f64());
     }

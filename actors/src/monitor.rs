@@ -1,4 +1,4 @@
-//! What VMs and hosts use, as their own node keeps it.
+//! The usage history of VMs and hosts, stored on their own node.
 
 use std::{
     collections::BTreeMap,
@@ -13,7 +13,7 @@ use domain::id::{HostId, VmId};
 
 use crate::series::{self, Sample, Series, Step};
 
-/// What a series is of.
+/// The subject of a time series.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Measured {
     /// A VM.
@@ -31,13 +31,13 @@ impl Measured {
     }
 }
 
-/// Files that are written in a turn: however many VMs there are, the disk has so much to do and no more. Values wait
-/// for their turn in memory.
+/// Most files written per run, which bounds the disk load regardless of the number of VMs. Other samples wait in
+/// memory.
 const WRITTEN_MAX: usize = 128;
-/// Values of one file that wait: an hour.
+/// Most buffered samples per file: one hour.
 const WAITING_MAX: usize = 360;
 
-/// What a node has measured of its hosts and their VMs.
+/// The usage history of a node's hosts and their VMs.
 pub struct Monitor {
     pub(crate) directory: PathBuf,
     memory: Mutex<Memory>,
@@ -46,16 +46,17 @@ pub struct Monitor {
 #[derive(Default)]
 struct Memory {
     newest: BTreeMap<Measured, (u64, Sample)>,
-    /// What is not in a file yet, the oldest first; nothing of what is measured no more, and whose file is to be closed.
+    /// Unwritten samples, oldest first. An empty list means that the subject is no longer measured and its file must be
+    /// closed.
     waiting: BTreeMap<Measured, Vec<(u64, Sample)>>,
-    /// When the last value was measured that is in the file.
+    /// Time of the last sample in each file, Unix seconds.
     written: BTreeMap<Measured, u64>,
-    /// Whose turn was last.
+    /// The subject written last. The next run continues after it.
     turn: Option<Measured>,
 }
 
 impl Memory {
-    /// What waited is in its file; with nothing that file is closed.
+    /// Records that `samples` were written. An empty list means that the file was closed.
     fn note_written(&mut self, of: Measured, samples: &[(u64, Sample)]) {
         if let Some(waiting) = self.waiting.get_mut(&of) {
             waiting.retain(|(at_s, _)| samples.iter().all(|(written_s, _)| written_s != at_s));
@@ -71,17 +72,17 @@ impl Memory {
 }
 
 impl Monitor {
-    /// What lies in the data directory.
+    /// Opens the history in the data directory.
     ///
     /// # Errors
-    /// When the directory cannot be made.
+    /// If its directory cannot be created.
     pub fn open(data: &Path) -> io::Result<Monitor> {
         let directory = data.join("series");
         std::fs::create_dir_all(&directory)?;
         Ok(Monitor { directory, memory: Mutex::default() })
     }
 
-    /// The newest values that are not old: when, Unix seconds, and what.
+    /// Returns each subject's newest sample with its time, Unix seconds, if it is at most 30 s old.
     #[must_use]
     pub fn newest(&self) -> BTreeMap<Measured, (u64, Sample)> {
         const OLD_S: u64 = 30;
@@ -91,10 +92,10 @@ impl Monitor {
         fresh.map(|(of, newest)| (*of, *newest)).collect()
     }
 
-    /// What something used, as [`Series::read`]. It reads a file: not for a thread that others wait for.
+    /// Returns a subject's samples like [`Series::read`], including those not written yet. Blocks on file I/O.
     ///
     /// # Errors
-    /// What the file system says.
+    /// If the file cannot be read.
     pub fn read(
         &self,
         of: Measured,
@@ -105,7 +106,7 @@ impl Monitor {
         let each_s = step.seconds();
         let mut read = Series::at(self.directory.join(of.file())).read(step, from_s, to_s)?;
         let from_s = read.last().map_or(from_s, |(at_s, _)| at_s + each_s);
-        // What is newer is in no slot yet.
+        // Newer samples are not in this step's slots yet.
         if let Some(finer) = step.finer() {
             read.extend(series::means(step, &self.read(of, finer, from_s, to_s)?));
         } else {
@@ -117,7 +118,7 @@ impl Monitor {
         Ok(read)
     }
 
-    /// Writes all that waits. It writes files: not for a thread that others wait for.
+    /// Writes all buffered samples. Blocks on file I/O.
     pub fn flush(&self) {
         while self.write_some() > 0 {}
     }
@@ -126,7 +127,7 @@ impl Monitor {
         self.memory.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Writes the next files, and says how many were written.
+    /// Writes the next batch of files, and returns the number written before any failure.
     pub(crate) fn write_some(&self) -> usize {
         let next: Vec<_> = {
             let mut memory = self.memory();
@@ -142,7 +143,8 @@ impl Monitor {
                 next.extend(others);
             }
             memory.turn = next.last().copied();
-            // They wait until they are written: who reads meanwhile finds them here or there.
+            // Keep the samples buffered until they are written, so that a concurrent reader finds them in one place or
+            // the other.
             let look = |of: Measured| {
                 let samples = memory.waiting.get(&of).cloned().unwrap_or_default();
                 (of, memory.written.get(&of).copied(), samples)
@@ -173,7 +175,7 @@ impl Monitor {
         for (of, sample) in &samples {
             let waiting = memory.waiting.entry(*of).or_default();
             waiting.push((at_s, *sample));
-            // Where nothing can be written, no more than a file has.
+            // If writes keep failing, buffer no more than the file's finest step holds.
             if waiting.len() > WAITING_MAX {
                 waiting.remove(0);
             }
@@ -197,9 +199,9 @@ mod tests {
         Measured::Vm(VmId::from_untyped_uuid(uuid::Uuid::from_u128(number)))
     }
 
-    /// However many there are, few files are written at a time, and what waits is told all the same.
+    /// Each run writes a limited number of files, but reads include the buffered samples.
     #[test]
-    fn files_are_written_in_turns_and_nothing_is_missed() {
+    fn files_are_written_in_batches_and_reads_miss_nothing() {
         const VMS: u128 = 300;
         const BEGIN: u64 = 600 * 3_000_000;
         let data = tempfile::tempdir().unwrap();
@@ -215,13 +217,13 @@ mod tests {
         };
         for (turn, expected) in [(0, 128), (1, 256), (2, 300), (3, 300)] {
             let samples = (0..VMS).map(|number| (vm(number), Sample::default()));
-            // Seconds into the ten.
+            // 3 s into the 10 s slot.
             monitor.note(BEGIN + 10 * turn + 3, samples.collect());
             assert_eq!(monitor.write_some(), WRITTEN_MAX);
             assert_eq!(files(), expected, "after turn {turn}");
             check(&monitor, turn + 1);
         }
-        // What is written at the end is there for who begins anew; without that, what was not written is not.
+        // After a restart, buffered samples exist only if they were flushed.
         let again = Monitor::open(data.path()).unwrap();
         let read = again.read(vm(0), Step::Seconds10, BEGIN, BEGIN + 3_599).unwrap();
         assert!(read.len() < 4, "{read:?}");
@@ -229,9 +231,9 @@ mod tests {
         check(&Monitor::open(data.path()).unwrap(), 4);
     }
 
-    /// What has run for less than a step is told, at once and when its files hold means alone.
+    /// A VM that ran for less than a step appears at that step, both at once and after its file is closed.
     #[test]
-    fn a_short_life_is_told_for_long() {
+    fn short_lived_vm_appears_at_every_step() {
         const BEGIN: u64 = 600 * 3_000_000;
         let data = tempfile::tempdir().unwrap();
         let monitor = Monitor::open(data.path()).unwrap();

@@ -1,6 +1,5 @@
-//! Writes down what becomes of operations: lines of the log, counts and spans for their steps and their ends. Every node
-//! follows; the one that led when it was decided writes, so that each is told once. What a leader decides and does not
-//! live to tell is not told.
+//! Emits log lines, metrics and spans for the steps and results of operations. It runs on every node, but only the
+//! leader that committed a change emits it, so each appears once. If that leader dies first, the change is not logged.
 
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
@@ -18,23 +17,23 @@ use telemetry::trace::Span;
 
 use crate::{metrics, stepper::Stepper};
 
-/// Least time between two looks: many changes then share one.
+/// Least time between two passes, so that changes are batched.
 const PAUSE: Duration = Duration::from_millis(50);
 
 pub(crate) struct OperationLog {
     store: Store,
-    /// What was read up to here.
+    /// The view up to which events have been processed.
     read: Arc<View>,
-    /// The operations that have not ended, as they were told; none while another node tells.
+    /// The logged state of each unfinished operation. `None` while another node is logging.
     told: Option<BTreeMap<OperationId, Told>>,
 }
 
-/// What was told of an operation.
+/// The last logged state of an operation.
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Told {
     status: Status,
     steps: usize,
-    /// The driver's kind where the VM's instance was.
+    /// The driver kind of the VM's original host.
     source: Option<Name>,
 }
 
@@ -60,7 +59,7 @@ fn open_ones(state: &State) -> BTreeMap<OperationId, Told> {
     state.unfinished_operations().chain(stuck).map(told).collect()
 }
 
-/// The driver's kind where a VM's instance is.
+/// Returns the driver kind of a VM's current host.
 fn provider(state: &State, vm: VmId) -> Option<Name> {
     driver(state, state.instance_of(vm)?.host)
 }
@@ -79,7 +78,7 @@ impl OperationLog {
         if from == upto {
             return;
         }
-        // Also when it leads no more: what it proposed is nobody else's to tell.
+        // Use the last entry's leader, not the current one: a former leader must still log its own entries.
         let me = self.store.node();
         if view.at.is_none_or(|at| at.node != me) {
             self.told = None;
@@ -89,7 +88,7 @@ impl OperationLog {
         let mut told = self.told.take().unwrap_or_else(|| open_ones(&self.read.state));
         match view.state.events.after(from) {
             Ok(events) if from.epoch() == upto.epoch() => {
-                // Where instances are that were not yet there when it was read last.
+                // Hosts of the instances created since the last pass.
                 let mut instances = BTreeMap::new();
                 for change in events.flat_map(|event| &event.changes) {
                     if let Change::Instance(Row::Put(instance)) = change {
@@ -111,7 +110,7 @@ impl OperationLog {
                         let now = note(&view.state, operation, before);
                         match operation.status {
                             Status::Done | Status::RolledBack => drop(told.remove(&operation.id)),
-                            // What is stuck may be taken up again.
+                            // A stuck operation may be resumed.
                             Status::Queued
                             | Status::Running
                             | Status::Unwinding
@@ -120,7 +119,7 @@ impl OperationLog {
                     }
                 }
             }
-            // Too much has happened, or another history goes on.
+            // Events were missed, or a new epoch has begun.
             Ok(_) | Err(_) => told = open_ones(&view.state),
         }
         self.told = Some(told);
@@ -128,14 +127,14 @@ impl OperationLog {
     }
 }
 
-/// Tells what is new of an operation; the answer is what has been told of it now.
+/// Logs and counts an operation's changes since `told`. Returns its new logged state.
 fn note(state: &State, operation: &Operation, told: Told) -> Told {
     let (status, steps) = (operation.status, operation.steps.len());
     let now = Told { status, steps, source: told.source.clone() };
     if now != told {
         count(state, operation, &told);
         tell(state, operation, &told);
-        // What was stuck and is given up was told when it got stuck.
+        // A stuck operation was traced when it got stuck, so skip it when it is abandoned.
         if operation.status.is_final() && told.status != Status::Stuck {
             trace(state, operation, &told);
         }
@@ -159,7 +158,7 @@ fn count(state: &State, operation: &Operation, told: &Told) {
     let ends = operation.status.is_final();
     let after = operation.steps.iter().skip(1).map(|(_, begun_ms)| *begun_ms);
     let after = after.chain(ends.then_some(operation.ended_wall_ms));
-    // Those before were counted when the one after them began.
+    // Earlier steps were counted when their successors began.
     let steps = operation.steps.iter().zip(after).skip(told.steps.saturating_sub(1));
     for ((step, begun_ms), ended_ms) in steps {
         metrics::STEP.of([kind, step.as_str()]).record(between(*begun_ms, ended_ms));
@@ -172,7 +171,7 @@ fn count(state: &State, operation: &Operation, told: &Told) {
     if let Subject::Vm { id, project, .. } = &operation.subject
         && *project == domain::canary::name()
         && operation.status == Status::Done
-        // At its end one that was made has a host, and one that was deleted has none any more.
+        // A created canary has a host by now. A deleted one has none, so use its original host.
         && let Some(provider) = provider(state, *id).or_else(|| told.source.clone())
     {
         let took = between(operation.created_wall_ms, operation.ended_wall_ms);
@@ -188,14 +187,14 @@ fn count(state: &State, operation: &Operation, told: &Told) {
     }
 }
 
-/// The drivers where the VM was, if it has left, and where it is.
+/// Returns the driver kinds of the VM's source host, if it is leaving or has left, and of its current host.
 fn route(state: &State, operation: &Operation, told: &Told) -> (Option<Name>, Option<Name>) {
     let target = operation.vm().and_then(|vm| provider(state, vm));
     let leaves = target.is_none() || matches!(operation.kind, Kind::Migrate | Kind::Failover);
     (told.source.clone().filter(|_| leaves), target)
 }
 
-/// Tells the spans of an operation that has ended: its own, and its steps'.
+/// Emits the spans of a finished operation and of its steps.
 fn trace(state: &State, operation: &Operation, told: &Told) {
     let kind = operation.kind.definition().name;
     let above = operation.trace.map_or(0, |above| above.span);
@@ -254,7 +253,7 @@ fn tell(state: &State, operation: &Operation, told: &Told) {
     match operation.status {
         Status::Stuck => line!(warn),
         Status::Done | Status::RolledBack => line!(info),
-        // Of most, how they end is enough.
+        // Only migrations log their progress at the info level.
         Status::Queued | Status::Running | Status::Unwinding
             if operation.class == Class::Migrations =>
         {

@@ -25,8 +25,8 @@ pub trait PeriodicTask: Default + Send + Sync + 'static {
     const EVERY: Duration;
     /// The nodes that run the task.
     const ON: On = On::EveryNode;
-    /// Whether each run gets its own thread, on which it may block or compute. Futures that it spawns do not. A task that
-    /// only looks at a few rows saves the thread switch with `false`.
+    /// Whether each run gets its own thread, on which it may block or compute. Futures that it spawns do not. A task
+    /// that only reads a few rows saves the thread switch with `false`.
     const OWN_THREAD: bool = true;
     /// Whether a stopping node waits for the current run. Otherwise it cancels the run at the next `await`.
     const STOPS_GRACEFULLY: bool = false;

@@ -1,5 +1,4 @@
-//! Gathers what was seen of instances into few entries: a thousand VMs that start at once are a
-//! handful of entries and not a thousand.
+//! Batches reports about instances, so that a thousand VMs starting at once need only a few log entries.
 
 use std::{sync::Arc, time::Duration};
 
@@ -18,16 +17,15 @@ use tokio::{
 
 use crate::{injected_panic, stepper::Stepper};
 
-/// Reports that may wait; who reports more waits too.
+/// Capacity of the queue. Callers wait when it is full.
 const QUEUE: usize = 4 * limit::BATCH_MAX;
-/// Least time from one entry to the next: what is seen meanwhile shares the next one. Each entry is in the way of those
-/// that somebody waits for.
+/// Least time between two entries, so that reports are batched. Each entry delays the writes that clients wait for.
 const PAUSE: Duration = Duration::from_millis(30);
 
 type Reply = oneshot::Sender<Result<Revision, ProposeError>>;
 type Queued = (Report, Reply);
 
-/// Hands reports to the reporting actor, whichever it is at present.
+/// The queue of reports. It survives restarts of the actor that proposes them.
 #[derive(Clone)]
 pub(crate) struct Reporter {
     store: Store,
@@ -41,7 +39,7 @@ impl Reporter {
         Reporter { store, queue, queued: Arc::new(Mutex::new(queued)) }
     }
 
-    /// Reports, and waits until it is decided; the answer is where a read sees it.
+    /// Queues a report and waits until it is committed. Returns the revision that includes it.
     pub(crate) async fn report(&self, report: Report) -> Result<Revision, ProposeError> {
         let gone = || ProposeError::Unknown("the reporter is gone".to_owned());
         let (reply, answer) = oneshot::channel();

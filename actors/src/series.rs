@@ -1,13 +1,13 @@
-//! What something used over time, in a file that never grows: a value every ten seconds for an hour, every minute for a
-//! day, every ten minutes for a month.
+//! A usage time series in a file of fixed size: one sample every 10 s for an hour, every minute for a day, and every 10
+//! minutes for a month.
 //!
 //! ```text
 //!  header │ 360 slots of 10 s │ 1440 slots of 1 min │ 4320 slots of 10 min
 //! ```
 //!
-//! A slot has its number, time divided by its length, and where it lies follows from that: what is older is
-//! overwritten by what comes, and a slot whose number is another's is a gap. Nothing is synced: what a loss of power
-//! takes is a gap too.
+//! Each section is a ring buffer. A slot stores its number (time divided by the step), which also determines its
+//! position. New samples overwrite old ones, and a slot with an unexpected number is a gap. Nothing is synced, so a
+//! power loss leaves a gap too.
 
 use std::{
     fs::{File, OpenOptions},
@@ -16,10 +16,10 @@ use std::{
     path::{Path, PathBuf},
 };
 
-/// What was used at some time, or on average over some time.
+/// Resource usage at one time, or averaged over a step.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub struct Sample {
-    /// CPUs that were busy; 1.5 is one and a half.
+    /// Busy CPUs; may be fractional.
     pub cpus: f32,
     /// Memory, bytes.
     pub memory_bytes: f32,
@@ -27,13 +27,13 @@ pub struct Sample {
     pub disk_read: f32,
     /// Written to disks, bytes/s.
     pub disk_written: f32,
-    /// Received over network cards, bytes/s.
+    /// Received over NICs, bytes/s.
     pub received: f32,
-    /// Sent over network cards, bytes/s.
+    /// Sent over NICs, bytes/s.
     pub sent: f32,
 }
 
-/// How far apart values are.
+/// The resolution of a series.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Step {
     /// Ten seconds, for an hour.
@@ -48,7 +48,7 @@ impl Step {
     /// Every step, the finest first.
     pub const ALL: [Step; 3] = [Step::Seconds10, Step::Minute, Step::Minutes10];
 
-    /// How far apart values are, seconds.
+    /// Returns the interval between samples.
     #[must_use]
     pub const fn seconds(self) -> u64 {
         match self {
@@ -58,7 +58,7 @@ impl Step {
         }
     }
 
-    /// How many are kept.
+    /// Returns the number of samples kept.
     #[must_use]
     pub const fn slots(self) -> u64 {
         match self {
@@ -68,14 +68,14 @@ impl Step {
         }
     }
 
-    /// The finest that reaches as far back as this.
+    /// Returns the finest step that covers `seconds` of history, or else the coarsest.
     #[must_use]
     pub fn reaching(seconds: u64) -> Step {
         let reaches = |step: &Step| step.seconds() * step.slots() >= seconds;
         Step::ALL.into_iter().find(reaches).unwrap_or(Step::Minutes10)
     }
 
-    /// The next finer one, whose means it has.
+    /// Returns the next finer step, from which this one is averaged.
     #[must_use]
     pub const fn finer(self) -> Option<Step> {
         match self {
@@ -85,7 +85,7 @@ impl Step {
         }
     }
 
-    /// Where its slots begin in a file.
+    /// Returns the file offset of its slots.
     const fn begin(self) -> u64 {
         match self {
             Step::Seconds10 => HEADER_BYTES,
@@ -103,7 +103,7 @@ const MAGIC: &[u8; 16] = b"novacron-series1";
 const HEADER_BYTES: u64 = 32;
 const SLOT: usize = 32;
 const SLOT_BYTES: u64 = SLOT as u64;
-/// What every file takes, bytes.
+/// Size of every file.
 const FILE_BYTES: u64 = Step::Minutes10.begin() + Step::Minutes10.slots() * SLOT_BYTES;
 
 impl Sample {
@@ -117,7 +117,7 @@ impl Sample {
         Sample { cpus, memory_bytes, disk_read, disk_written, received, sent }
     }
 
-    /// The mean of some; none of none.
+    /// Returns the mean; `None` for no samples.
     #[expect(clippy::cast_precision_loss, reason = "there are few")]
     fn mean(samples: &[Sample]) -> Option<Sample> {
         let sum = samples.iter().fold([0.0; 6], |mut sum, sample| {
@@ -127,7 +127,7 @@ impl Sample {
         (!samples.is_empty()).then(|| Sample::of(sum.map(|sum| sum / samples.len() as f32)))
     }
 
-    /// The sum of both, of what has several parts.
+    /// Adds two samples, field by field.
     #[must_use]
     pub fn and(self, other: Sample) -> Sample {
         let mut sum = self.values();
@@ -142,17 +142,17 @@ pub struct Series {
 }
 
 impl Series {
-    /// That of a file, which needs not be there.
+    /// Returns the series at `path`. The file need not exist.
     #[must_use]
     pub fn at(path: PathBuf) -> Series {
         Series { path }
     }
 
-    /// Writes values, the oldest first. `last_s` is when the one before them was written, if that is known; the means
-    /// of what has ended meanwhile are written too.
+    /// Writes samples, oldest first, and the means of the coarser steps that they complete. `last_s` is the time of the
+    /// previous sample, if known.
     ///
     /// # Errors
-    /// What the file system says.
+    /// If the file cannot be opened, read or written.
     pub fn write(&self, samples: &[(u64, Sample)], last_s: Option<u64>) -> io::Result<()> {
         let file = self.open()?;
         let mut last_s = match last_s {
@@ -167,20 +167,20 @@ impl Series {
         Ok(())
     }
 
-    /// Writes the means of what has not ended, since nothing comes after `last_s`.
+    /// Writes the means of the incomplete steps, when no sample will follow `last_s`.
     ///
     /// # Errors
-    /// What the file system says.
+    /// If the file cannot be opened, read or written.
     pub fn close(&self, last_s: Option<u64>) -> io::Result<()> {
         let file = self.open()?;
         end(&file, last_s, u64::MAX)
     }
 
-    /// The values from `from_s` on, up to `to_s`, each with the time at which its step began; Unix seconds. Where
-    /// nothing was written there is none. What is not there is empty.
+    /// Returns the samples from `from_s` to `to_s`, each with the start of its step, Unix seconds. Gaps are left out. A
+    /// missing or invalid file reads as empty.
     ///
     /// # Errors
-    /// What the file system says.
+    /// If the file cannot be read.
     pub fn read(&self, step: Step, from_s: u64, to_s: u64) -> io::Result<Vec<(u64, Sample)>> {
         let file = match File::open(&self.path) {
             Ok(file) if is_ours(&file) => file,
@@ -207,7 +207,7 @@ impl Series {
     }
 }
 
-/// Writes the means of the minute, and of the ten, that have ended between both times.
+/// Writes the 1-minute and 10-minute means of the steps that ended between `last_s` and `at_s`.
 fn end(file: &File, last_s: Option<u64>, at_s: u64) -> io::Result<()> {
     for [fine, coarse] in [[Step::Seconds10, Step::Minute], [Step::Minute, Step::Minutes10]] {
         let Some(ended) = last_s.map(|last_s| last_s / coarse.seconds()) else { break };
@@ -224,7 +224,7 @@ fn end(file: &File, last_s: Option<u64>, at_s: u64) -> io::Result<()> {
     Ok(())
 }
 
-/// The means of values of a finer step, each with the time at which its step began.
+/// Averages finer samples to `step`. Each mean comes with the start of its step.
 pub fn means(step: Step, finer: &[(u64, Sample)]) -> Vec<(u64, Sample)> {
     let slot = |at_s: u64| at_s / step.seconds();
     let parts = finer.chunk_by(|(one, _), (next, _)| slot(*one) == slot(*next));
@@ -252,7 +252,7 @@ fn put(file: &File, step: Step, number: u64, sample: Sample) -> io::Result<()> {
     file.write_all_at(&slot, step.offset(number))
 }
 
-/// Those of `count` slots from `first` on that are there. They lie in a row, but for where the ring begins anew.
+/// Reads `count` slots from number `first`, leaving out gaps. They are contiguous except where the ring wraps.
 fn slots(file: &File, step: Step, first: u64, count: u64) -> io::Result<Vec<(u64, Sample)>> {
     let mut found = Vec::new();
     let (mut number, end) = (first, first + count.min(step.slots()));
@@ -275,7 +275,7 @@ fn slots(file: &File, step: Step, first: u64, count: u64) -> io::Result<Vec<(u64
     Ok(found)
 }
 
-/// When the newest of the finest values was written.
+/// Returns the time of the newest 10 s sample.
 fn newest(file: &File) -> io::Result<Option<u64>> {
     let step = Step::Seconds10;
     let mut bytes = vec![0; usize::try_from(step.slots() * SLOT_BYTES).unwrap_or(0)];
@@ -286,11 +286,10 @@ fn newest(file: &File) -> io::Result<Option<u64>> {
     Ok(numbers.max().map(|number| number * step.seconds()))
 }
 
-/// Removes the files of a directory that `is_wanted` does not want, by their names, or that nobody has written to for
-/// as long as they reach back.
+/// Removes the files whose names `is_wanted` rejects, and those not written to for 30 days.
 ///
 /// # Errors
-/// What the file system says.
+/// If the directory cannot be read or a file cannot be removed.
 pub fn sweep(directory: &Path, is_wanted: impl Fn(&str) -> bool) -> io::Result<()> {
     for entry in std::fs::read_dir(directory)? {
         let entry = entry?;
@@ -312,7 +311,7 @@ mod tests {
         Sample { cpus, ..Sample::default() }
     }
 
-    /// What is read, as pairs of a time and its CPUs.
+    /// Reads pairs of time and CPU usage.
     fn read(series: &Series, step: Step, from_s: u64, to_s: u64) -> Vec<(u64, f32)> {
         let read = series.read(step, from_s, to_s).unwrap();
         read.into_iter().map(|(at_s, sample)| (at_s, sample.cpus)).collect()
@@ -322,12 +321,12 @@ mod tests {
     const BEGIN: u64 = 600 * 3_000_000;
 
     #[test]
-    fn values_become_means_and_old_ones_give_way() {
+    fn samples_are_averaged_and_old_ones_overwritten() {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("vm");
         let series = Series::at(path.clone());
         assert_eq!(read(&series, Step::Seconds10, 0, u64::MAX / 2), []);
-        // Two hours in which the n-th minute has n CPUs, but for one that nobody saw.
+        // Two hours in which minute n uses n CPUs. Minute 90 has no samples.
         let mut last = None;
         for at_s in (BEGIN..BEGIN + 7_200).step_by(10) {
             let minute = (at_s - BEGIN) / 60;
@@ -352,11 +351,11 @@ mod tests {
         );
         let tens = read(&series, Step::Minutes10, BEGIN, end);
         let busy: Vec<f32> = tens.iter().map(|(_, busy)| *busy).collect();
-        // Of the tenth the minute is missing that was not seen.
+        // The tenth mean lacks minute 90.
         let expected = [4.5, 14.5, 24.5, 34.5, 44.5, 54.5, 64.5, 74.5, 84.5, 95.0, 104.5];
         assert_eq!(busy, expected);
 
-        // Who begins anew finds where it was.
+        // After a restart, the time of the last sample is read from the file.
         let next = [(BEGIN + 7_200, cpus(1.0)), (BEGIN + 7_260, cpus(2.0))];
         series.write(&next, None).unwrap();
         assert_eq!(
@@ -366,7 +365,7 @@ mod tests {
         );
         assert_eq!(read(&series, Step::Minute, BEGIN + 7_140, end), [(BEGIN + 7_140, 119.0)]);
         assert_eq!(read(&series, Step::Minutes10, BEGIN + 6_600, end).len(), 1);
-        // A part of it, and a file that is none.
+        // A partial range, and then an invalid file.
         assert_eq!(read(&series, Step::Minute, BEGIN + 60, BEGIN + 180).len(), 3);
         std::fs::write(&path, "something else").unwrap();
         assert_eq!(read(&series, Step::Minute, BEGIN, end), []);
@@ -377,7 +376,7 @@ mod tests {
     }
 
     #[test]
-    fn the_finest_step_is_taken_that_reaches() {
+    fn finest_step_that_covers_the_range_is_chosen() {
         for (seconds, step) in [
             (60, Step::Seconds10),
             (3_600, Step::Seconds10),

@@ -1,5 +1,5 @@
-//! How often a child is started again: soon at first, later when it keeps failing. There is no end
-//! to it: a node without its staff is no use, and the pause keeps it from doing harm.
+//! Restarts of failed actors, with exponential backoff. The number of restarts is unlimited: a node is useless without
+//! its actors, and the delay limits the harm of a crash loop.
 
 use std::{
     collections::VecDeque,
@@ -17,7 +17,7 @@ const PAUSE_MAX: Duration = Duration::from_secs(30);
 pub(crate) struct Failures(VecDeque<Instant>);
 
 impl Failures {
-    /// Notes a failure; the answer is the pause before the next start.
+    /// Records a failure, and returns the delay before the restart.
     pub(crate) fn note(&mut self) -> Duration {
         let now = Instant::now();
         while self.0.front().is_some_and(|then| now.duration_since(*then) > WINDOW) {
@@ -39,7 +39,7 @@ pub(crate) async fn spawn<A: Actor>(
     spawned.map(|(actor, _)| actor.get_cell()).map_err(|error| error.to_string())
 }
 
-/// The child that an event says has ended, and why if it says so; nothing of other events.
+/// Returns the child and its exit reason, if the event says that a child has ended.
 pub(crate) fn ended(event: SupervisionEvent) -> Option<(ActorCell, Option<String>)> {
     match event {
         SupervisionEvent::ActorFailed(child, error) => Some((child, Some(error.to_string()))),
@@ -53,7 +53,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_pause_grows_and_has_a_bound() {
+    fn restart_delay_grows_up_to_a_limit() {
         let mut failures = Failures::default();
         let pauses: Vec<Duration> = (0..20).map(|_| failures.note()).collect();
         assert_eq!(pauses[0], PAUSE_MIN);

@@ -5,11 +5,11 @@ use drivers::{Aside, DriverError, ErrorKind};
 
 use super::instance::{More, Task, within};
 
-/// Why disks are kept whose VM does without them.
+/// The reason recorded for disks that are orphaned by a failover.
 const LEFT_BEHIND: &str = "the VM was started elsewhere when this host was lost";
 
 impl Task {
-    /// Has the driver do it.
+    /// Calls the driver for the action.
     pub(super) async fn act(&self) -> Result<More, DriverError> {
         let (vm, fence, driver) = (self.row.vm, self.row.fence, self.driver());
         let Some(action) = self.action else { return Ok(More::default()) };
@@ -69,7 +69,7 @@ impl Task {
         };
         let (vm, fence) = (self.row.vm, self.row.fence);
         match self.driver().discard(vm, fence, pool, identity).await {
-            // Nobody has seen that there is anything.
+            // The disks were never seen to be created, so there may be nothing to remove.
             Err(error) if !self.order.disks_made && error.kind != ErrorKind::Fenced => {
                 tracing::warn!(vm = %self.row.vm, %error, "cannot delete the VM's files in its pool, if it has any there; leaving them");
                 Ok(())

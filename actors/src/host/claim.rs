@@ -1,4 +1,4 @@
-//! A node takes up a host, and when it asks again for one that it was not given.
+//! Claims a host's lease, with backoff after refusals.
 
 use std::time::Duration;
 
@@ -14,24 +14,24 @@ use tokio::time::Instant;
 
 use super::{HostState, LocalHost, guarding, instance, regrant::Regrant};
 
-/// After the first refusal, and after many: each is an entry of the cluster's log.
+/// Delay after the first refusal, and the longest delay. Each claim costs a log entry.
 const PAUSE: Duration = Duration::from_millis(500);
 const PAUSE_MAX: Duration = Duration::from_secs(5);
 
-/// What came of asking so far.
+/// The retry state of a claim.
 pub(super) struct Claim {
     not_before: Instant,
-    /// After the next refusal.
+    /// Delay after the next refusal.
     pause: Duration,
-    /// What the cluster knew when it refused.
+    /// The revisions of the relevant rows at the last refusal.
     standing: Option<Standing>,
-    /// Why it was not given, as was told last.
+    /// The last reason that was logged.
     told: Option<String>,
-    /// Whether the host's guests must be ended: they may run elsewhere.
+    /// Whether the host's guests must be ended because they may be running elsewhere.
     must_end: bool,
 }
 
-/// By what the cluster decides who is given a host: the row of the host, and of the one that has its name.
+/// Revisions of the rows that decide a claim: the host with this id, and the host with this name.
 type Standing = [Option<Revision>; 2];
 
 fn standing(state: &State, host: &LocalHost) -> Standing {
@@ -39,7 +39,7 @@ fn standing(state: &State, host: &LocalHost) -> Standing {
     rows.map(|row| row.map(|row| row.revision))
 }
 
-/// The node that drives another host of this name.
+/// Returns the node that drives another host with this name.
 fn named_so<'a>(state: &'a State, host: &LocalHost) -> Option<&'a Name> {
     let other = state.host_named(&host.name).filter(|other| other.id != host.id)?;
     state.nodes.get(&other.node).map(|node| &node.name)
@@ -53,19 +53,19 @@ impl Default for Claim {
 }
 
 impl Claim {
-    /// Whether the host may be asked for: it was not lately, or what was decided by has changed since.
+    /// Whether to claim now: the delay has passed, or the relevant rows have changed.
     fn is_due(&self, now: Standing) -> bool {
         Instant::now() >= self.not_before || self.standing.is_some_and(|then| then != now)
     }
 
-    /// The host was not given. The answer is whether that is news to whoever reads the log.
+    /// Records a failed claim. Returns whether the reason is new and should be logged.
     fn refused(&mut self, error: &ProposeError, standing: Standing) -> bool {
-        // It is decided in the same way until something else is.
+        // A refusal repeats until the state changes, so back off.
         let decided = matches!(error, ProposeError::Rejected(_));
         self.put_off(error.to_string(), decided, standing)
     }
 
-    /// The host is not this node's yet, for this reason. The answer is whether that is news.
+    /// Delays the next claim, with backoff if the failure was `decided`. Returns whether the reason is new.
     fn put_off(&mut self, why: String, decided: bool, standing: Standing) -> bool {
         let (pause, next) = match decided {
             true => (self.pause, (self.pause * 2).min(PAUSE_MAX)),
@@ -75,7 +75,8 @@ impl Claim {
         self.rest(why, pause, standing)
     }
 
-    /// The host's driver does not answer; the answer is the same. Its words change while it starts and fails again.
+    /// Like `put_off`, for an unresponsive driver. Uses a fixed reason, since the error varies while a driver keeps
+    /// restarting.
     fn unanswered(&mut self, pause: Duration, standing: Standing) -> bool {
         self.rest("its driver does not answer".to_owned(), pause, standing)
     }
@@ -90,13 +91,13 @@ impl Claim {
 }
 
 impl HostState {
-    /// Whether this node may act on the host; takes it up if nobody drives it.
+    /// Returns whether this node may act on the host. Claims the host if this node does not hold its lease.
     pub(super) async fn hold_lease(&mut self, state: &State) -> bool {
         let node = self.tools.store.node();
         let held = guarding::held(&self.tools.store, state, &self.tools.host).is_some();
         if held && self.owned {
             self.claim = Claim::default();
-            // Of a zone the sweep says whether the provider answers.
+            // For a zone, the sweep determines whether the provider is reachable.
             if self.tools.provider.is_none() {
                 self.tools.host.note_refusal(None);
             }
@@ -106,7 +107,7 @@ impl HostState {
         if !held && self.tools.provider.is_some() {
             self.tools.host.note_held(None);
         }
-        // Only a member can drive; a node that has just joined waits until it knows itself.
+        // Only members can drive hosts. A new node waits until its state includes itself.
         if !state.nodes.contains_key(&node) {
             return false;
         }
@@ -133,7 +134,7 @@ impl HostState {
                 return false;
             }
         };
-        // There are no disks in a zone that outlive their machines.
+        // A zone has no disks that outlive their machines.
         let owned = match self.tools.provider {
             Some(_) => Ok(()),
             None => self.own(state, inventory.ownership).await,
@@ -159,7 +160,7 @@ impl HostState {
             foreign: inventory.foreign,
         };
         self.regrant = Some(Regrant::new(grant.clone()));
-        // The node was restarted while its lease lasted.
+        // The node was restarted before its lease expired.
         if held {
             return true;
         }
@@ -206,9 +207,9 @@ mod tests {
 
     const NOW: Standing = [None, None];
 
-    // The clock stands still: the machine may be slow, and lets no pause pass meanwhile.
+    // Pause the clock, so that no delay elapses on a slow machine.
     #[tokio::test(start_paused = true)]
-    async fn who_is_refused_asks_less_and_less_until_something_has_changed() {
+    async fn refused_claims_back_off_until_the_rows_change() {
         let refusal = ProposeError::from(Rejected::new(Reason::NameTaken, "another one's"));
         let mut claim = Claim::default();
         assert!(claim.is_due(NOW));
@@ -222,9 +223,9 @@ mod tests {
             assert!(!claim.is_due(NOW));
         }
         assert!(claim.is_due([Some(Revision::ZERO), None]));
-        // A driver that stays away is told of once.
+        // An unresponsive driver is logged only once.
         assert_eq!([claim.unanswered(PAUSE, NOW), claim.unanswered(PAUSE, NOW)], [true, false]);
-        // Nobody has decided: it is asked for again soon.
+        // The claim was not refused, so it is retried soon.
         let before = Instant::now();
         assert!(claim.refused(&ProposeError::Unavailable("no leader".to_owned()), NOW));
         assert!(claim.not_before - before < Duration::from_secs(1));

@@ -1,4 +1,4 @@
-//! Tells a host's guard how the host's lease stands, and the cluster whether there is a guard.
+//! Passes lease renewals to a host's guard, and reports to the cluster whether the host has a working guard.
 
 use std::{sync::Arc, time::Duration};
 
@@ -15,10 +15,10 @@ use raft_store::{ProposeError, Store};
 
 use crate::context::LocalHost;
 
-/// The host's row, if this node holds its lease.
+/// Returns the host's row if this node holds its lease.
 pub(crate) fn held<'a>(store: &Store, state: &'a State, local: &LocalHost) -> Option<&'a Host> {
     let host = state.hosts.get(&local.id)?;
-    // A machine's row has the boot too. Of a zone, which any node may drive, only the lease does.
+    // Use the lease's boot id. A machine's row has it too, but a zone's row does not, since any node may drive it.
     let boot = state.leases.get(&local.id)?.boot;
     let ours = host.node == store.node() && boot == local.boot;
     (ours && host.is_reachable()).then_some(host)
@@ -42,8 +42,9 @@ pub(crate) fn renewable(
     held.collect()
 }
 
-/// The lease with this fence was granted or renewed, as was asked for at `asked`, and `state` knows the grant. The cluster
-/// hears that there is a guard after the guard has its deadline, and that there is none as soon as that is seen.
+/// Passes a grant or renewal of `lease` to the guard. `asked` is the boot time at which it was requested, and `state`
+/// must include the grant. A guard is reported to the cluster only after it has accepted its deadline; its failure is
+/// reported at once.
 pub(crate) async fn renewed(
     store: &Store,
     state: &State,
@@ -51,7 +52,7 @@ pub(crate) async fn renewed(
     lease: Fence,
     asked: Duration,
 ) {
-    // Without it this node has nothing to say to the guard any more.
+    // Without the lease, this node must not extend the guard's deadline.
     let still = held(store, state, local).filter(|host| host.fence == lease);
     let (Some(host), Some(row)) = (still, state.leases.get(&local.id)) else { return };
     let mut ttl = Duration::from_millis(row.ttl_ms);
@@ -59,7 +60,7 @@ pub(crate) async fn renewed(
         ttl *= 4;
     }
     if host.zone().is_some() {
-        // Its guests run on. From then on only this node may change nothing there.
+        // A zone has no guard. After the deadline its guests keep running, but this node may make no changes there.
         return local.note_held(Some(guard::deadline(asked, ttl)));
     }
     let warrant = Warrant { lease: lease.as_u64(), asked, ttl };
@@ -67,7 +68,7 @@ pub(crate) async fn renewed(
         Ok(Level::Guard) => Fencing::Guard,
         Ok(Level::Watchdog) => Fencing::Watchdog,
         Err(error) => {
-            // Told once; it is tried with every renewal.
+            // Log only once; every renewal retries.
             if host.fencing() != Fencing::None {
                 tracing::warn!(host = %local.name, %error, "the host has no working guard; if it is lost, its VMs start elsewhere only once it is confirmed to be off");
             }
@@ -83,13 +84,13 @@ pub(crate) async fn renewed(
             tracing::warn!(host = %local.name, %error, "cannot report the state of the host's guard to the cluster; retrying");
         }
     } else if let Some(former) = &local.former_guard {
-        // The cluster knows what there is without it, and counts on nothing else.
+        // The cluster has the fencing level without the former guard, so it no longer relies on it.
         former.dismiss(lease).await;
     }
 }
 
-/// Has the guard hold, if there is one. Before it is counted on for the first time the driver must say
-/// that it asks the same: one that was started before the guard was configured asks nobody.
+/// Sends the deadline to the guard. Before the cluster first relies on the guard, checks that the driver uses it too: a
+/// driver started before the guard was configured does not.
 async fn hold(local: &LocalHost, warrant: Warrant, before: Fencing) -> Result<Level, String> {
     let guard = local.guard.as_ref().ok_or("no guard is configured")?;
     let level = guard.hold(warrant).await.map_err(|error| error.to_string())?;
@@ -105,7 +106,7 @@ async fn hold(local: &LocalHost, warrant: Warrant, before: Fencing) -> Result<Le
     Ok(level)
 }
 
-/// What a driver answers, if it does soon: the next renewal of the leases of all this node's hosts waits for it.
+/// Limits a driver call to 2 s, because the next lease renewal for all of this node's hosts waits for it.
 async fn soon<T>(answer: impl Future<Output = Result<T, DriverError>>) -> Result<T, String> {
     const PATIENCE: Duration = Duration::from_secs(2);
     match tokio::time::timeout(PATIENCE, answer).await {
@@ -114,12 +115,12 @@ async fn soon<T>(answer: impl Future<Output = Result<T, DriverError>>) -> Result
     }
 }
 
-/// Whether a host was not given because it was said to be off: its guests may run elsewhere by now.
+/// Whether a claim was refused because the host was confirmed to be off. Its guests may be running elsewhere by now.
 pub(super) fn says_dead(error: &ProposeError) -> bool {
     matches!(error, ProposeError::Rejected(why) if why.reason == Reason::HostSaidDead)
 }
 
-/// Ends the guests of a host; whether they have ended.
+/// Ends all guests of a host through its guard. Returns whether that succeeded.
 pub(super) async fn end_all(local: &LocalHost) -> bool {
     let ended = match &local.guard {
         Some(guard) => guard.end().await.map_err(|error| error.to_string()),
@@ -139,7 +140,7 @@ mod tests {
     use super::*;
 
     #[tokio::test(start_paused = true)]
-    async fn a_driver_that_hangs_delays_no_renewal_for_long() {
+    async fn hanging_driver_delays_a_renewal_only_briefly() {
         let begun = tokio::time::Instant::now();
         let hangs = soon(pending::<Result<(), DriverError>>()).await;
         assert_eq!(hangs.unwrap_err(), "the driver does not answer within 2s");

@@ -1,5 +1,5 @@
-//! One action on one instance: do it, see what is there, report it. A driver's answer proves nothing,
-//! so what is reported is always what was observed.
+//! Runs one action on an instance, observes the result and reports it. A driver's response proves nothing, so reports
+//! always contain the observed state.
 
 mod actor;
 
@@ -25,32 +25,32 @@ use telemetry::trace::Span;
 use super::{LocalHost, rented};
 use crate::{context::Refusals, files::ImageFiles, reporter::Reporter};
 
-/// The reason with which an actor ends that has done its work.
+/// Exit reason: the action is done.
 pub(super) const FINISHED: &str = "finished";
-/// The reason with which one ends that has asked a guest to shut down.
+/// Exit reason: the guest was asked to shut down.
 pub(super) const ASKED: &str = "asked";
-/// The reason with which one ends that must look again: a provider takes its time.
+/// Exit reason: the provider is still working, so check again later.
 pub(super) const PENDING: &str = "pending";
-/// The reason with which one ends that has failed as people know already.
+/// Exit reason: the action failed, and the failure has already been reported.
 pub(super) const KNOWN: &str = "it fails as before";
-/// Longest time a driver's call may take; after that it may have happened.
+/// Timeout of a driver call. A call that times out may still have taken effect.
 const CALL_TIMEOUT: Duration = Duration::from_millis(limit::DRIVER_CALL_MS_MAX);
 /// Attempts before a transient failure is reported.
 const ATTEMPTS: usize = 5;
 
-/// What work on a host's instances is done with.
+/// The context that the actors of one host share.
 #[derive(Clone)]
 pub(super) struct Tools {
     pub(super) store: Store,
     pub(super) host: Arc<LocalHost>,
     pub(super) reporter: Reporter,
     pub(super) images: Arc<ImageFiles>,
-    /// The provider, as its driver was made for it, if the host is a zone.
+    /// For a zone: the provider row from which its driver was created.
     pub(super) provider: Option<Arc<Provider>>,
     pub(super) refusals: Refusals,
 }
 
-/// What is told besides what was seen.
+/// The fields of a report besides the observation.
 #[derive(Default, PartialEq, Eq)]
 pub(super) struct More {
     pub(super) landing: Option<Landing>,
@@ -59,35 +59,35 @@ pub(super) struct More {
     pub(super) agent: bool,
     pub(super) life: Option<Life>,
     pub(super) cleared: bool,
-    /// A look that was asked for is told whatever it shows.
+    /// Forces a report even if nothing has changed.
     pub(super) asked: bool,
 }
 
-/// What is to be done, and with what.
+/// An action on an instance, with its inputs.
 pub(super) struct Task {
     pub(super) tools: Tools,
     pub(super) row: Instance,
     pub(super) order: Order,
-    /// Where the guest goes, when it is to be sent.
+    /// Target and policy of an outgoing migration.
     pub(super) departure: Option<Departure>,
     pub(super) action: Option<Action>,
-    /// Whether files of the image must come first.
+    /// Whether image files must be fetched first.
     missing: bool,
-    /// Whether somebody waits, so that each failure counts.
+    /// Whether an operation is waiting, so that every failure is reported.
     pub(super) awaited: bool,
     /// Whether the VM is being deleted.
     pub(super) is_deleted: bool,
     /// Whether its disks in a pool are removed with the instance. Only before protocol 6.
     pub(super) discards: bool,
-    /// Whether a reboot is to skip asking the guest.
+    /// Whether a reboot is a hard reset.
     pub(super) resets: bool,
-    /// The step of the VM's operation that it is done for.
+    /// The trace context of the current step of the VM's operation.
     trace: Option<Trace>,
-    /// What each line of the log says that is written meanwhile.
+    /// The span that adds fields to all log lines of the action.
     context: tracing::Span,
 }
 
-/// What an action is about, for the log.
+/// Creates the logging span of an action.
 fn context(
     vm: VmId,
     action: Option<Action>,
@@ -96,7 +96,7 @@ fn context(
 ) -> tracing::Span {
     let leaves = matches!(action, Some(Action::Release | Action::SetAside | Action::Send));
     let step = operation.and_then(|operation| operation.steps.last());
-    // At the highest level, so that lines of every level have it.
+    // Use the error level, so that the span is enabled at every log level.
     tracing::error_span!(
         "instance",
         vm_id = %vm,
@@ -107,7 +107,7 @@ fn context(
 }
 
 impl Task {
-    /// `None` when the VM or its image has gone meanwhile.
+    /// Collects the inputs of an action. `None` if the VM, its host or its image no longer exists.
     pub(super) fn new(
         tools: &Tools,
         state: &State,
@@ -139,12 +139,12 @@ impl Task {
             files: BTreeMap::new(),
         };
         if action == Some(Action::Receive) {
-            // What comes is what runs, not what is wanted next.
+            // An incoming guest has the spec with which it is running, not the VM's newest one.
             order.spec = instance.spec.clone();
             order.generation = instance.generation;
         }
         if action == Some(Action::Start) {
-            // A guest that is started needs none of the reboots that were asked for before.
+            // A start satisfies all earlier reboot requests.
             order.reboots = vm.reboots;
         }
         let landing = state.spare_of(vm.id).and_then(|spare| spare.landing.clone());
@@ -163,7 +163,7 @@ impl Task {
                 order.files = files;
                 false
             }
-            // A provider has images of its own.
+            // Providers use their own images.
             None => makes && tools.provider.is_none(),
         };
         let (tools, row, awaited) = (tools.clone(), instance.clone(), vm.operation.is_some());
@@ -193,7 +193,7 @@ impl Task {
         &*self.tools.host.driver
     }
 
-    /// Does it, and observes; tries again while that may help.
+    /// Runs the action and observes the result. Retries transient failures.
     async fn run(&self) -> Result<(), String> {
         if self.missing {
             return self.bring().await;
@@ -228,12 +228,12 @@ impl Task {
             if let (Ok(seen), None) = (&seen, &failure)
                 && let Some(why) = self.stands_still(seen)
             {
-                // Each time it is told, so that the pauses grow until it is resumed again.
+                // Report every time, so that the delay before the next resume grows.
                 return self.report(seen, Some(why), More { asked: true, ..more }).await;
             }
             let pause = pauses.next();
             match (seen, failure, pause) {
-                // The failure may be over, or the action may have happened all the same.
+                // The failure may be transient, or the action may have taken effect anyway.
                 (Ok(seen), Some(error), Some(pause)) if !error.kind.is_permanent() => {
                     if self.is_progress(&seen) {
                         return self.report(&seen, None, more).await;
@@ -247,8 +247,8 @@ impl Task {
         }
     }
 
-    /// Has the image's files brought here. That may take long, so nothing is done afterwards on what
-    /// was known before: the instance is looked at again.
+    /// Fetches the image's files. That may take long and leave this task stale, so the action is not run afterwards;
+    /// the instance is rechecked instead.
     async fn bring(&self) -> Result<(), String> {
         let brought = self.tools.images.bring(&self.tools.store, &self.order.image).await;
         let Err(error) = brought else { return Ok(()) };
@@ -258,7 +258,7 @@ impl Task {
         }
     }
 
-    /// Why a guest that was resumed stands still all the same.
+    /// Returns the reason if a guest is still paused after it was resumed.
     fn stands_still(&self, seen: &Observation) -> Option<DriverError> {
         let again = self.action == Some(Action::Resume) && seen.observed == Observed::Paused;
         again.then(|| {
@@ -269,7 +269,7 @@ impl Task {
         })
     }
 
-    /// Whether the instance is not any more as the row says.
+    /// Whether the observation shows a change from the instance's row.
     pub(super) fn is_progress(&self, seen: &Observation) -> bool {
         self.row.phase.next(seen.observed) != self.row.phase
             || seen.reboots > self.row.reboots
@@ -277,7 +277,8 @@ impl Task {
             || seen.changes > self.row.changes
     }
 
-    /// Whether a failure is told once, and waited for: another's lock holds it up, or a provider does.
+    /// Whether a failure is reported only once and then waited out: a lock held by another process, or a provider's
+    /// transient error.
     fn waits_for(&self, kind: ErrorKind) -> bool {
         match self.tools.provider {
             Some(_) => rented::may_pass(kind),
@@ -297,14 +298,14 @@ impl Task {
         let failure = failure.map(|error| rented::told(&error, is_rented));
         let failed = failure.is_some();
         let same = failure.as_ref().map(|failure| &failure.message) == self.row.failure.as_ref();
-        // A provider has other words for it each time.
+        // A provider words the same error differently each time.
         let known = same || (waits && self.tools.provider.is_some() && self.row.failure.is_some());
         let release = matches!(self.action, Some(Action::Release | Action::SetAside));
         // Only a report frees the volumes of a failed instance.
         let detaches = self.action == Some(Action::Reconfigure) && self.row.phase == Phase::Failed;
         let counts = failed && (self.awaited || detaches) && !waits;
         if !self.is_progress(seen) && known && !release && !counts && more == More::default() {
-            // Nothing to tell; the wish is still there and is looked at again.
+            // Nothing to report. The desired state remains, and the instance is rechecked.
             return if failed { Err("it keeps failing".to_owned()) } else { Ok(()) };
         }
         let report = Report {
@@ -332,13 +333,13 @@ impl Task {
         let span = self.trace.and_then(|place| Span::below(place, "report"));
         let told = self.tools.reporter.report(report).await.map_err(|error| error.to_string())?;
         drop(span);
-        // The next look must not see the row as it was before.
+        // Wait until the report is applied here, so that the next pass does not see the old row.
         let read = self.tools.store.read(Consistency::AtLeast(told)).await;
         read.map(drop).map_err(|error| error.to_string())
     }
 }
 
-/// A driver's call that takes too long may have happened.
+/// Limits a driver call to `CALL_TIMEOUT`. A timeout is `Ambiguous`: the call may have taken effect.
 pub(crate) async fn within<T>(
     call: impl Future<Output = Result<T, DriverError>>,
 ) -> Result<T, DriverError> {

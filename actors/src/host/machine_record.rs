@@ -1,4 +1,4 @@
-//! Keeps the records of rented machines in line between a zone's driver and the instances' rows.
+//! Synchronises the records of rented machines between a zone's driver and the instances' rows.
 
 use std::sync::Arc;
 
@@ -23,15 +23,15 @@ pub(super) fn expect(driver: &dyn Driver, state: &State, zone: HostId) {
     market.expect_machines(machines.collect());
 }
 
-/// The machine that the driver saw for the row, unless it was rented under another key.
+/// Returns the machine that the driver saw for the row, unless it belongs to another rental.
 fn seen(driver: &dyn Driver, state: &State, row: &Instance) -> Option<MachineRecord> {
     let machine =
         driver.market().filter(|_| state.has(Feature::MachineRecords))?.machine(row.vm)?;
     row.rental.as_ref().is_none_or(|rental| rental.since == machine.since).then_some(machine)
 }
 
-/// Whether the row needs a report for its machine alone. A report would clear the row's failure, so such a row waits for
-/// the next one, unless its machine is not counted.
+/// Whether the row needs a report only to update its machine. A report would clear the row's failure, so a failed row
+/// waits for the next report, unless it has no rental recorded.
 pub(super) fn is_outdated(driver: &dyn Driver, state: &State, row: &Instance) -> bool {
     let may_report = row.role == Role::Active && (row.failure.is_none() || row.rental.is_none());
     may_report && seen(driver, state, row).is_some_and(|it| row.machine.as_deref() != Some(&it))
@@ -60,7 +60,7 @@ impl Task {
         complete(self.driver(), &self.tools.store.view().state, &self.row, report)
     }
 
-    /// The cause of a provider's refusal. Protocol 5 has no field for that.
+    /// Returns the cause of a provider's refusal. Protocol 5 has no field for it.
     pub(super) fn shortage(&self, refusal: &DriverError) -> Option<Shortage> {
         let market = self
             .driver()

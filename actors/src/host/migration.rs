@@ -1,4 +1,4 @@
-//! What hosts do with instances that move between them.
+//! Migration actions: sending a guest, observing its arrival and validating it.
 
 use std::time::Duration;
 
@@ -11,18 +11,18 @@ use tokio::time::{Instant, MissedTickBehavior, interval, timeout};
 
 use super::instance::{More, Task, within};
 
-/// Between two reports of how far a copying is.
+/// Interval between progress reports.
 const PROGRESS: Duration = Duration::from_secs(3);
-/// Between two looks at a guest that has not come whole yet.
+/// Polling interval for a guest that is arriving or being validated.
 const LOOK: Duration = Duration::from_millis(100);
-/// How long a guest's agent is given to answer, everything on the way to it included.
+/// Total timeout for a response from the guest agent.
 const AGENT_PATIENCE: Duration = Duration::from_secs(10);
-/// How long a guest is given to show that it works.
+/// Time in which a migrated guest must show a sign of life.
 const SIGN_OF_LIFE: Duration = Duration::from_secs(30);
 
 impl Task {
-    /// Has the guest sent, and tells how far it is. It takes as long as it takes: the operation has
-    /// a deadline, and when it wants something else this ends and leaves the sending to that.
+    /// Sends the guest and reports progress. Has no timeout, since the operation has a deadline. Returns as soon as the
+    /// next action is no longer `Send`, leaving the transfer to that action.
     pub(super) async fn send(&self) -> Result<(), String> {
         let Some(departure) = &self.departure else { return Ok(()) };
         let migration = match self.driver().migration() {
@@ -58,8 +58,8 @@ impl Task {
         }
     }
 
-    /// Tells how the sending ended. What is not known to have failed is asked for again: the driver
-    /// then waits for what is under way.
+    /// Reports the result of the transfer. After an ambiguous result it is requested again, and the driver then waits
+    /// for the transfer in progress.
     async fn tell(&self, sent: Result<(), DriverError>, agent: bool) -> Result<(), String> {
         let failure = sent.err();
         if let Some(error) = &failure
@@ -95,7 +95,7 @@ impl Task {
         }
     }
 
-    /// Looks whether a guest has come, now that its source has ended, and tells whatever it is.
+    /// Observes whether the guest has arrived, after its source has ended. Reports any state except `Incoming`.
     pub(super) async fn observe_arrival(&self) -> Result<(), String> {
         let seen = within(self.driver().observe(self.row.vm)).await;
         let seen = seen.map_err(|error| format!("cannot observe: {error}"))?;
@@ -106,8 +106,8 @@ impl Task {
         self.report(&seen, None, More { asked: true, ..More::default() }).await
     }
 
-    /// Waits for a sign of life: processor time that grows, and an answer of the guest's agent, if that gave
-    /// one before it left.
+    /// Waits for a sign of life: growing CPU time, and a response from the guest agent if that responded before the
+    /// migration.
     pub(super) async fn validate(&self) -> Result<(), String> {
         let (vm, begun) = (self.row.vm, Instant::now());
         let migration = self.driver().migration().map_err(|error| error.to_string())?;
@@ -147,7 +147,7 @@ impl Task {
         self.report(&seen, Some(DriverError::new(ErrorKind::Transient, why)), more).await
     }
 
-    /// Whether the guest's agent answers; none when it has none, or that could not be asked.
+    /// Whether the guest agent responds. `None` if there is no agent, or the driver call fails.
     async fn agent_answers(&self, migration: &dyn Migration) -> Option<bool> {
         let answer = timeout(AGENT_PATIENCE, migration.answers(self.row.vm)).await.ok()?;
         answer.ok().flatten()

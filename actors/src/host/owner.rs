@@ -1,5 +1,5 @@
-//! Whose the disks on a host are. A host is taken up only when they are its own: what another cluster or another
-//! host left there is somebody's, and a file system that is not mounted looks like a new one.
+//! Checks that a host's disks belong to it before the node takes over the host. Disks left by another cluster or host
+//! must not be touched, and an unmounted file system looks like an empty one.
 
 use std::collections::BTreeSet;
 
@@ -13,36 +13,36 @@ use raft_store::Consistency;
 
 use super::{HostState, LocalHost, instance::within};
 
-/// What the mark of a host's disks means for this node.
+/// The result of checking the ownership marker of a host's disks.
 #[derive(Debug, PartialEq, Eq)]
 enum Verdict {
-    /// They are this host's.
+    /// The disks belong to this host.
     Ours,
-    /// They are, and do not say so yet.
+    /// They belong to this host, but the marker must still be written.
     Mark(Owner),
-    /// They are somebody else's, or nobody knows.
+    /// They belong to another host or cluster, or the owner is unknown.
     NotOurs(String),
 }
 
-/// What a VM that is placed on a host tells of the file system with the host's disks.
+/// The evidence from one VM on whether the host's file system is mounted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Trace {
-    /// Its disks are there: so is the file system.
+    /// Its disks exist, so the file system is mounted.
     There,
-    /// Its guest may have written to disks, and they are not there.
+    /// Its guest may have written to its disks, but they are missing.
     Missing,
-    /// Its disks need not be there: they are in a pool, nothing was written to them, or it is on its way out.
+    /// No evidence: its disks are in a pool, were never written to, or are being removed.
     Nothing,
 }
 
-/// `goes` says whether the VM is on its way out, `there` whether the host has it.
+/// Classifies one VM. `goes`: it is being deleted or moved. `there`: the driver has it.
 fn trace(phase: Phase, goes: bool, there: bool) -> Trace {
     let written = match phase {
         Phase::Running | Phase::Paused | Phase::Stopped => true,
         Phase::Reserved | Phase::Ready | Phase::Failed | Phase::Arrived | Phase::Yielded => false,
     };
     match (written, there, goes) {
-        // Perhaps it was prepared after the file system had gone.
+        // It may have been prepared after the file system was unmounted.
         (false, _, _) => Trace::Nothing,
         (true, true, _) => Trace::There,
         // Its disks may have been deleted before the node could report it.
@@ -58,7 +58,7 @@ fn trace_of(state: &State, instance: &Instance, there: &BTreeSet<VmId>) -> Trace
     trace(instance.phase, vm.deleting || instance.role != Role::Active, there.contains(&vm.id))
 }
 
-/// How many VMs miss their disks, when none that is placed on the host is there.
+/// Returns the number of VMs with missing disks, if there are any and no VM's disks exist.
 fn all_gone(traces: impl Iterator<Item = Trace>) -> Option<usize> {
     let mut missing = 0;
     for trace in traces {
@@ -71,7 +71,7 @@ fn all_gone(traces: impl Iterator<Item = Trace>) -> Option<usize> {
     (missing > 0).then_some(missing)
 }
 
-/// The same of a host on which these VMs were seen.
+/// Like `all_gone`, for a host whose driver has the VMs in `there`.
 fn all_gone_from(state: &State, host: &LocalHost, there: &BTreeSet<VmId>) -> Option<usize> {
     all_gone(state.instances_on(host.id).map(|instance| trace_of(state, instance, there)))
 }
@@ -111,7 +111,7 @@ fn judge(state: &State, host: &LocalHost, owned: Ownership, there: &BTreeSet<VmI
     if state.hosts.contains_key(&host.id) || there.is_empty() {
         return Verdict::Mark(ours);
     }
-    // One that was renamed, or whose machine was replaced, has the VMs of a host that is known.
+    // A host that was renamed, or whose machine was replaced, has the VMs of a known host.
     let before = there.iter().find_map(|vm| state.hosts.get(&state.instance_of(*vm)?.host));
     let whose = match before {
         Some(host) => format!("They seem to belong to host {}: use --id {}", host.name, host.id),
@@ -125,10 +125,10 @@ fn judge(state: &State, host: &LocalHost, owned: Ownership, there: &BTreeSet<VmI
 }
 
 impl HostState {
-    /// Makes sure that what lies on the host is its own.
+    /// Verifies that the disks on the host belong to it, and writes the marker if it is missing.
     ///
     /// # Errors
-    /// Why it is not, or why nobody can tell, for people.
+    /// A message for admins, if they do not or it cannot be determined.
     pub(super) async fn own(&self, state: &State, owned: Ownership) -> Result<(), String> {
         let host = &self.tools.host;
         let verdict = if owned == Ownership::Unmarked {
@@ -145,14 +145,15 @@ impl HostState {
             Verdict::Ours => Ok(()),
             Verdict::NotOurs(why) => Err(why),
             Verdict::Mark(owner) => match within(host.driver.own(&owner)).await {
-                // An older driver knows of no marks.
+                // Older drivers do not support markers.
                 Err(error) if error.kind != ErrorKind::Protocol => Err(error.to_string()),
                 Ok(()) | Err(_) => Ok(()),
             },
         }
     }
 
-    /// Whether the file system with the host's disks has gone: what is not there then has not ended.
+    /// Whether the file system with the host's disks has disappeared. If so, a missing instance does not prove that its
+    /// guest has ended.
     pub(super) async fn has_lost_disks(&self, state: &State, there: &BTreeSet<VmId>) -> bool {
         let host = &self.tools.host;
         if all_gone_from(state, host, there).is_none() {
@@ -171,7 +172,7 @@ mod tests {
     };
 
     #[test]
-    fn only_a_host_without_any_vm_of_its_own_has_lost_its_disks() {
+    fn disks_count_as_lost_only_if_no_vm_is_found() {
         let check = |traces: &[Trace], expected| {
             assert_eq!(all_gone(traces.iter().copied()), expected, "{traces:?}");
         };
@@ -182,7 +183,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_to_go_is_not_missing() {
+    fn vm_being_removed_does_not_count_as_missing() {
         let check = |phase, goes, there, expected| {
             assert_eq!(trace(phase, goes, there), expected, "{phase:?} {goes} {there}");
         };

@@ -1,4 +1,4 @@
-//! Asking the host's driver whether it answers, on behalf of an operation.
+//! Checks whether a host's driver responds, for a `probe` operation.
 
 use std::time::{Duration, Instant};
 
@@ -9,10 +9,10 @@ use telemetry::Present;
 use super::instance::{FINISHED, Tools};
 use crate::metrics::{self, Wake};
 
-/// Longest time a driver may take to say what its host has.
+/// Timeout of the driver's `inventory` call.
 const PATIENCE: Duration = Duration::from_secs(10);
 
-/// One question.
+/// One probe.
 pub(super) struct Question {
     pub(super) tools: Tools,
     pub(super) operation: OperationId,
@@ -57,7 +57,7 @@ impl Actor for ProbeActor {
 }
 
 impl Question {
-    /// The answer is the reason with which the actor ends.
+    /// Probes the driver and reports the result. Returns the actor's exit reason.
     async fn ask(&self) -> String {
         let begun = Instant::now();
         let inventory = self.tools.host.driver.inventory();

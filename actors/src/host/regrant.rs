@@ -9,7 +9,7 @@ use raft_store::ProposeError;
 
 use super::HostState;
 
-/// Attempts while the cluster cannot decide. Each follows a successful linearizable read.
+/// Attempts while the cluster is unavailable. Each follows a successful linearizable read.
 const ATTEMPTS: u32 = 5;
 
 /// A grant that may have to be requested.

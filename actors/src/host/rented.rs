@@ -1,5 +1,5 @@
-//! One action on a machine that is rented. Each request counts against the provider's limits, so it is made once, and what
-//! may pass is waited for: it never fails the VM.
+//! Runs one action on a rented machine. Requests count against the provider's rate limits, so each is made only once.
+//! Transient errors are waited out and never fail the VM.
 
 use domain::{
     id::OperationId,
@@ -12,10 +12,10 @@ use newtype_uuid::GenericUuid;
 
 use super::instance::{KNOWN, More, PENDING, Task, within};
 
-/// Ends an action whose failure is known, when only an admin can remove the cause and no operation waits any more.
+/// Exit reason: a known failure that only an admin can fix, and no operation is waiting any more.
 pub(super) const BLOCKED: &str = "blocked";
 
-/// Whether a provider may do later what it has not done now, without a change.
+/// Whether the same request may succeed later without any change.
 pub(super) const fn may_pass(kind: ErrorKind) -> bool {
     match kind {
         ErrorKind::Transient
@@ -33,12 +33,12 @@ pub(super) const fn may_pass(kind: ErrorKind) -> bool {
     }
 }
 
-/// What a failure says of the VM.
+/// Converts a provider's error into the failure to report for the VM, if any.
 fn of_the_vm(error: DriverError) -> Option<DriverError> {
     match error.kind {
-        // Only a look tells.
+        // Only an observation shows what happened.
         ErrorKind::Ambiguous => None,
-        // The provider speaks nonsense or refuses the credentials; the VM is as good as before.
+        // An invalid response or refused credentials say nothing about the VM.
         ErrorKind::Protocol | ErrorKind::Auth => {
             Some(DriverError::new(ErrorKind::Transient, error.message))
         }
@@ -54,13 +54,13 @@ fn of_the_vm(error: DriverError) -> Option<DriverError> {
     }
 }
 
-/// Whether a provider has no such machine left, or gives us no more of them.
+/// Whether the provider is out of such machines, or the account's quota is used up.
 const fn is_refusal(kind: ErrorKind) -> bool {
     matches!(kind, ErrorKind::Capacity | ErrorKind::Quota)
 }
 
-/// What the cluster is told of a failure. Only a provider refuses a machine: an own host whose disk is full does not, and
-/// tells of it in protocol 4 too, which has no such word.
+/// Converts an error into a report's failure. Only providers set `refused`. A host with a full disk does not: it also
+/// reports under protocol 4, which lacks the field.
 pub(super) fn told(error: &DriverError, is_rented: bool) -> Failure {
     Failure {
         permanent: error.kind.is_permanent(),
@@ -69,8 +69,8 @@ pub(super) fn told(error: &DriverError, is_rented: bool) -> Failure {
     }
 }
 
-/// Whether people learn something from why a machine was not released, when they were `told` this before. A provider
-/// words one reason differently each time, by times and ids; and what passes by itself comes and goes.
+/// Whether a failure to release a machine is worth reporting, after the message `told`. Words with digits are ignored,
+/// since providers include times and ids. Transient errors do not replace an earlier message.
 fn is_news(told: Option<&str>, why: &DriverError) -> bool {
     fn wording(text: &str) -> impl Iterator<Item = &str> {
         text.split_whitespace().filter(|word| !word.contains(|it: char| it.is_ascii_digit()))
@@ -80,7 +80,7 @@ fn is_news(told: Option<&str>, why: &DriverError) -> bool {
     told.is_none_or(|told| !passes && !wording(told).eq(wording(&limit::clip(&why.to_string()))))
 }
 
-/// The operation by which a VM may start elsewhere whose machine the provider has taken back; none if it has not.
+/// Returns an operation id for recreating the VM, if the provider has preempted its machine.
 pub(super) fn taken_back(
     driver: &dyn Driver,
     row: &Instance,
@@ -93,7 +93,7 @@ pub(super) fn taken_back(
 }
 
 impl Task {
-    /// Does it once, and reports what is there then.
+    /// Runs the action once, and reports the observed state.
     pub(super) async fn rent(&self, provider: &Provider) -> Result<(), String> {
         let done = self.act().await;
         let may_go_on = done.as_ref().is_err_and(|error| error.kind != ErrorKind::Permanent);
@@ -123,14 +123,14 @@ impl Task {
                 return Err(match failure {
                     _ if error.kind == ErrorKind::Auth => KNOWN.to_owned(),
                     Some(failure) => failure.to_string(),
-                    // The machine is being made or changed, or may turn up.
+                    // The machine is being created or changed, or may still appear.
                     None if may_pass(error.kind) => PENDING.to_owned(),
                     None => format!("cannot observe: {error}"),
                 });
             }
         };
         if rebooted {
-            // Clouds count none, and a driver only its own.
+            // Clouds do not count reboots, and a driver counts only its own.
             seen.reboots = seen.reboots.max(self.row.reboots + 1);
             if !self.resets && self.row.reboots_at_provider() {
                 // The machine has the type that the VM wants, so no change is pending any more.
@@ -138,7 +138,7 @@ impl Task {
             }
         }
         let moved = self.is_progress(&seen);
-        // It may have happened all the same.
+        // The action may have taken effect despite the error.
         let failure = failure.filter(|error| error.kind.is_permanent() || !moved);
         if may_go_on && self.is_misled(seen.observed) {
             return Err(failure.map_or_else(|| PENDING.to_owned(), |failure| failure.to_string()));
@@ -151,8 +151,8 @@ impl Task {
         self.report(&seen, failure, more).await
     }
 
-    /// Tells why the machine of a VM that is being deleted was not released, once for each reason. What is there then
-    /// need not be seen: only a release that has succeeded ends anything.
+    /// Reports why the machine of a deleted VM was not released, once per reason. Needs no observation, since only a
+    /// successful release removes the instance.
     async fn tell_kept(&self, error: DriverError) -> Result<(), String> {
         let Some(why) = of_the_vm(error) else { return Err(PENDING.to_owned()) };
         let is_news = is_news(self.row.failure.as_deref(), &why);
@@ -166,8 +166,8 @@ impl Task {
         Err(if is_news { why.to_string() } else { known.to_owned() })
     }
 
-    /// Whether what is seen looks like the end of an action that has failed. That there is no machine says nothing of what was
-    /// rented with it, or was begun; and one that stands still after its making may be one that could not be made.
+    /// Whether the observation makes a failed action look complete. A missing machine does not prove that its other
+    /// resources or pending requests are gone. A machine that is stopped after `Prepare` may have failed to be created.
     const fn is_misled(&self, seen: Observed) -> bool {
         matches!(
             (self.action, seen),
@@ -182,7 +182,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn why_a_machine_is_kept_is_told_once_for_each_reason() {
+    fn release_failure_is_reported_once_per_reason() {
         let locked = "VM 105 is locked, since 19:40 (conflict)";
         for (told, kind, message, expected) in [
             (None, ErrorKind::Transient, "no answer", true),
@@ -194,7 +194,7 @@ mod tests {
             ),
             (Some(locked), ErrorKind::Conflict, "VM 7 is locked, since 20:15", false),
             (Some(locked), ErrorKind::Permanent, "the account is closed", true),
-            // It passes, and the lock does not.
+            // A transient error does not replace the message about the lock.
             (Some(locked), ErrorKind::Transient, "no answer", false),
         ] {
             let found = is_news(told, &DriverError::new(kind, message));

@@ -1,4 +1,4 @@
-//! Which instances a host's actor looks at, and when.
+//! Schedules the checks of a host's instances.
 
 use std::collections::BTreeSet;
 
@@ -17,7 +17,7 @@ use super::{
 use crate::metrics;
 
 impl HostState {
-    /// Finds instances that something happened to.
+    /// Queues the instances that have changed or whose timers have expired.
     pub(super) fn gather(&mut self, state: &State) {
         let news = self.seen.and_then(|seen| {
             let events = state.events.after(seen).ok()?;
@@ -30,16 +30,16 @@ impl HostState {
                     if let Change::Vm(Row::Put(vm)) = change {
                         Some(vm.id)
                     } else if let Change::Instance(Row::Put(instance)) = change {
-                        // Of a VM that moves, one instance waits for what becomes of the other.
+                        // During a migration, each of the VM's two instances depends on the other.
                         Some(instance.vm)
                     } else if let Change::Operation(Row::Put(operation)) = change {
-                        // Its turn has come, or it is at its next step.
+                        // The operation has started, or moved to its next step.
                         operation.vm()
                     } else {
                         None
                     }
                 });
-                // Most changes come several for one VM.
+                // Changes usually come several per VM, so deduplicate.
                 let vms: BTreeSet<VmId> = vms.collect();
                 let instances = vms.into_iter().filter_map(|vm| state.instance_on(vm, here));
                 instances.for_each(|instance| self.ready.push(instance.id));
@@ -54,7 +54,7 @@ impl HostState {
         }
     }
 
-    /// Schedules the next look at an instance whose action has ended for this reason.
+    /// Schedules the next check of an instance whose action has ended with this reason.
     pub(super) fn reschedule(&mut self, instance: InstanceId, reason: Option<&str>) {
         if reason.is_some_and(|why| why != instance::FINISHED) {
             // One timer for each instance: each further one would start its own endless series of attempts.
@@ -78,14 +78,14 @@ impl HostState {
         }
     }
 
-    /// When to look again although nothing has happened.
+    /// Returns the time of the next pass if no event comes first.
     pub(super) fn next_wake(&self, acts: bool) -> Instant {
         let now = Instant::now();
         if !self.working.is_empty() || !self.asking.is_empty() || self.volumes.removes() {
-            // The end of a child is a message, and must come through.
+            // Return soon, so that the actor can handle the exit messages of its children.
             return now + PAUSE;
         }
-        // What was due on a host that another one drives now is not done from here.
+        // Without the lease, ignore the timers: another node may drive the host now.
         if !acts || !self.asked.is_empty() || self.volumes.copies() {
             return now + INTERVAL;
         }
@@ -93,8 +93,7 @@ impl HostState {
         due.into_iter().chain(self.volumes.retry_at()).fold(self.next_sweep, Instant::min)
     }
 
-    /// Takes note of what the driver says has changed: everything is looked over, and what one
-    /// instance's observation would tell is in that. A lost message means the same.
+    /// Handles a change notification from the driver, or a lost one, by scheduling a sweep of all instances.
     pub(super) fn note(&mut self, _: &Result<VmId, RecvError>) {
         self.next_sweep = Instant::now();
     }

@@ -1,18 +1,18 @@
-//! How long guests have been asked to shut down. A guest loses its power when it was asked for the whole grace period, and
-//! not because others kept its host busy.
+//! Tracks shutdown grace periods. Each starts with the first request to the guest, so that time spent queued on a busy
+//! host does not count.
 
 use std::{collections::BTreeMap, time::Duration};
 
 use domain::{id::InstanceId, instance::Action};
 use tokio::time::Instant;
 
-/// For each guest that is asked, since when that is wanted, and when it was asked first. A successor knows nothing of it
-/// and gives each guest its grace period again.
+/// By instance: since when the shutdown is desired, and when the guest was first asked. It is not persisted, so a
+/// restarted actor gives each guest a new grace period.
 #[derive(Debug, Default)]
 pub(super) struct ShutdownGrace(BTreeMap<InstanceId, (u64, Instant)>);
 
 impl ShutdownGrace {
-    /// What is to be done with an instance by now.
+    /// Returns `Kill` for a shutdown whose grace period has expired, otherwise `action`.
     pub(super) fn judge(&mut self, instance: InstanceId, action: Action) -> Action {
         let Action::Shutdown { since_ms, grace_ms } = action else {
             self.0.remove(&instance);
@@ -41,14 +41,14 @@ mod tests {
     use super::*;
 
     #[tokio::test(start_paused = true)]
-    async fn each_wish_has_its_grace_period_from_the_first_request_on() {
+    async fn each_shutdown_gets_its_grace_period_from_the_first_request() {
         let instance = InstanceId::from_untyped_uuid(uuid::Uuid::from_u128(1));
         let ask = |since_ms| Action::Shutdown { since_ms, grace_ms: 10_000 };
-        // After so many seconds this is wanted, and that is done.
+        // Seconds to advance, the next action, and the expected result.
         let steps = [
             (0, ask(1), ask(1)),
             (9, ask(1), ask(1)),
-            // The stop was called off, and another one came, which nobody has seen in between.
+            // The stop was cancelled and a new one requested, with no pass in between.
             (1, ask(2), ask(2)),
             (9, ask(2), ask(2)),
             (1, ask(2), Action::Kill),

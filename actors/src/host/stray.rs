@@ -1,5 +1,5 @@
-//! What is on a host and belongs to no instance there. It may be all that is left of what somebody wrote: it is never
-//! removed, and a guest is ended only when its VM goes on elsewhere.
+//! Orphans: VMs on a host that has no instance for them. They may hold the only copy of a user's data, so they are
+//! never deleted. Their guests are ended only if the VM continues elsewhere.
 
 use domain::{
     State,
@@ -14,11 +14,12 @@ use raft_store::Consistency;
 
 use super::{HostState, instance::within};
 
-/// Why disks were set aside that a sweep has found.
+/// The reason recorded for orphaned disks that a sweep found.
 const FOUND: &str = "the VM is not placed on this host";
 
 impl HostState {
-    /// Sees to instances that the state does not place here. Asked of the newest state, since this view may be old.
+    /// Reconciles VMs that the state does not place on this host. Uses a linearizable read, since the sweep's view may
+    /// be stale.
     pub(super) async fn settle_strays(&mut self, strays: &[&Observation]) {
         let mut staying = 0;
         if !strays.is_empty() {

@@ -1,5 +1,5 @@
-//! Compares what the driver has with what the state says, and reports the difference: guests that
-//! ended by themselves, what somebody changed behind our back, instances that belong nowhere.
+//! Compares the driver's instances with the state and reports the differences: guests that ended by themselves, changes
+//! made outside the cluster, and orphans.
 
 use std::{collections::BTreeMap, time::Duration};
 
@@ -56,7 +56,7 @@ impl HostState {
         }
         let mut reports = tokio::task::JoinSet::new();
         for instance in state.instances_on(self.tools.host.id) {
-            // What is being worked on is reported by who works on it.
+            // A running action reports its instance itself.
             if self.working.contains_key(&instance.id) || unseen.contains_key(&instance.vm) {
                 continue;
             }
@@ -88,9 +88,9 @@ impl HostState {
         self.settle_strays(&strays).await;
     }
 
-    /// Tells which pools the host sees, when that is not what the state says.
+    /// Reports the pools that the host sees, if they differ from the state.
     async fn tell_pools(&self, state: &State) {
-        // A file system that hangs is not waited for.
+        // Do not wait for a hanging file system.
         const PATIENCE: Duration = Duration::from_secs(3);
         let host = &self.tools.host;
         let Some(row) = state.hosts.get(&host.id) else { return };
@@ -107,8 +107,7 @@ impl HostState {
         }
     }
 
-    /// Tells how full the disks are, when that differs from what the state says, and not all the time: what is written and
-    /// deleted again is no news.
+    /// Reports disk usage if it differs from the state. At most once a minute, to ignore short-lived changes.
     async fn tell_space(&mut self, state: &State) {
         const PATIENCE: Duration = Duration::from_secs(3);
         const PAUSE: Duration = Duration::from_secs(60);
@@ -135,8 +134,8 @@ impl HostState {
         self.next_word = Instant::now() + PAUSE;
     }
 
-    /// Reports which CPUs the host can give its guests and what its driver lacks, when that is not what the state says. It
-    /// is looked at when the node begins to drive the host, and seldom afterwards: another hypervisor may have been
+    /// Reports the CPUs that the host can give its guests and the capabilities that its driver lacks, if they differ
+    /// from the state. Checked when the actor starts, and then every 10 minutes in case another hypervisor was
     /// installed.
     async fn tell_driver(&mut self, state: &State) {
         const PATIENCE: Duration = Duration::from_secs(5);
@@ -172,21 +171,21 @@ impl HostState {
     }
 }
 
-/// The report that is due, if what was seen is not what the row says.
+/// Returns a report if the observation differs from the row.
 pub(super) fn difference(row: &Instance, seen: Option<&Observation>) -> Option<Report> {
-    // Of what is to be released only the release itself tells.
+    // A retiring instance is reported only by its release.
     if row.role == Role::Retiring {
         return None;
     }
     let observed = seen.map_or(Observed::Absent, |seen| seen.observed);
-    // After a restore the row is believed only once the guest was reported.
+    // After a restore, the row is trusted only once the guest has been reported.
     let confirms = row.inherited && observed == Observed::Running;
     let same = row.phase.next(observed) == row.phase
         && !confirms
         && seen.is_none_or(|seen| {
             seen.reboots <= row.reboots && seen.starts <= row.starts && seen.changes <= row.changes
         });
-    // An instance that is not there yet is made by its own action.
+    // A reserved instance is absent until its own action creates it.
     let expected = row.phase == Phase::Reserved && observed == Observed::Absent;
     (!same && !expected).then(|| report_of(row, seen))
 }

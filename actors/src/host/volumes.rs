@@ -1,4 +1,4 @@
-//! Has the driver copy disks that are being moved, and remove files that nobody needs any more.
+//! Copies disks that are being moved, and removes disk files that are no longer needed.
 
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
@@ -21,10 +21,10 @@ use super::{
 };
 use crate::errands::Errands;
 
-/// A copy by whose it is, and its number.
+/// Identifies a copy by its owner and number.
 type Key = (Whose, u64);
 
-/// What is done with the files of volumes.
+/// The running copies and removals of disk files.
 #[derive(Default)]
 pub(super) struct VolumeErrands {
     removing: Errands<Files, Result<(), DriverError>>,
@@ -33,7 +33,7 @@ pub(super) struct VolumeErrands {
     retry_at: Option<Instant>,
     /// The delays after further failures.
     retry_delays: Option<ExponentialBackoff>,
-    /// When the driver was asked last how far it is with each copy.
+    /// Time of the last progress request for each copy.
     asked: BTreeMap<Key, Instant>,
 }
 
@@ -122,9 +122,9 @@ impl HostState {
         self.tell_of_volumes(command).await;
     }
 
-    /// Has this host's share of volumes copied, and tells how far that is. What fails is tried again.
+    /// Runs the copies assigned to this host and reports their progress. Failures are retried.
     pub(super) async fn copy_volumes(&mut self, state: &State) {
-        /// Between two questions, and so between two reports.
+        /// Interval between progress requests, and so between reports.
         const PAUSE: Duration = Duration::from_secs(3);
         let host = &self.tools.host;
         let wanted: BTreeMap<Key, _> = state

@@ -1,10 +1,10 @@
-//! Instances that wait until there is room to work on them.
+//! The queue of instances that wait for an action.
 
 use std::collections::{BTreeSet, VecDeque};
 
 use domain::id::InstanceId;
 
-/// First come, first served; each waits once.
+/// A FIFO queue without duplicates.
 #[derive(Debug, Default)]
 pub(super) struct WorkQueue {
     order: VecDeque<InstanceId>,
@@ -42,13 +42,13 @@ mod tests {
     }
 
     #[test]
-    fn who_comes_first_goes_first_whatever_its_id() {
+    fn queue_is_fifo_without_duplicates() {
         let mut queue = WorkQueue::default();
         for n in [3, 1, 3, 2] {
             queue.push(instance(n));
         }
         assert_eq!(queue.pop(), Some(instance(3)));
-        // It comes again, behind those that wait.
+        // A requeued instance goes to the back.
         queue.push(instance(3));
         queue.remove(instance(1));
         let rest: Vec<_> = std::iter::from_fn(|| queue.pop()).collect();

@@ -1,5 +1,5 @@
-//! What a sweep does otherwise in a zone of a provider. A listing may be late or cut there, so nothing follows from what it
-//! lacks; and a machine that no VM wants costs money until it is deleted.
+//! The parts of a sweep that are specific to a provider's zone. Listings may be stale or truncated, so a machine's
+//! absence from one proves nothing. A machine without a VM costs money until it is deleted.
 
 use std::{
     collections::BTreeMap,
@@ -15,21 +15,21 @@ use tokio::time::Instant;
 
 use super::{HostState, SWEEP_INTERVAL, instance::within, sweep::difference};
 
-/// Between two looks at all machines of a zone in which nothing is under way.
+/// Sweep interval for a zone with nothing in progress.
 const CALM_INTERVAL: Duration = Duration::from_secs(60);
-/// How long a machine must have been found unwanted, by each look, before it is deleted.
+/// How long every sweep must have found a machine without a VM before it is deleted.
 const UNWANTED_FOR: Duration = Duration::from_secs(600);
-/// Missing machines that are asked for in one sweep; the others wait for the next.
+/// Most missing machines that one sweep looks up. The rest wait for the next.
 const ASKED_MAX: usize = 64;
 
-/// What becomes of a machine that no VM wants.
+/// The decision about a machine without a VM.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Fate {
-    /// It may be that a look was wrong.
+    /// Keep it for now: a listing may have been wrong.
     Waits,
-    /// It is deleted.
+    /// Delete it.
     Goes,
-    /// It is from before a recovery: another cluster may have it in its rows.
+    /// Keep it: it is from another epoch, so another cluster may still use it.
     Stays,
 }
 
@@ -41,7 +41,7 @@ fn unwanted_for() -> Duration {
     told.map_or(UNWANTED_FOR, Duration::from_secs)
 }
 
-/// The fate of a machine that was rented in one epoch and is found in another, for so long.
+/// Decides about a machine that was rented in the epoch `rented`, and has had no VM for `found_for`.
 fn fate(rented: u16, now: u16, found_for: Duration) -> Fate {
     if rented != now {
         Fate::Stays
@@ -52,19 +52,19 @@ fn fate(rented: u16, now: u16, found_for: Duration) -> Fate {
     }
 }
 
-/// Under what a machine was rented, by what it is deleted by: see [`drivers::owner::orphan_id`].
+/// Parses the VM and the rental's fence from an orphan id; see [`drivers::owner::orphan_id`].
 fn key(id: &str) -> Option<(VmId, Fence)> {
     let (vm, since) = id.split_once('.')?;
     Some((vm.parse().ok()?, Fence::from_u64(since.parse().ok()?)))
 }
 
-/// Whether the VM of an instance is being deleted. Of what is rented for it only the release tells anything new.
+/// Whether an instance's VM is being deleted. Then only the release reports on its machine.
 pub(super) fn goes(state: &State, instance: &Instance) -> bool {
     state.vms.get(&instance.vm).is_some_and(|vm| vm.deleting)
 }
 
 impl HostState {
-    /// How long after this sweep the next one comes. Providers count what they are asked.
+    /// Returns the interval until the next sweep. It is longer in an idle zone, since providers limit requests.
     pub(super) fn sweep_interval(&self, state: &State) -> Duration {
         let changes = |instance: &Arc<Instance>| {
             state.vms.get(&instance.vm).is_some_and(|vm| vm.operation.is_some())
@@ -75,27 +75,28 @@ impl HostState {
         if is_calm { CALM_INTERVAL } else { SWEEP_INTERVAL }
     }
 
-    /// A provider did not list its machines. If that goes on, another node gets the zone: it may reach the provider.
+    /// Records that a provider failed to list its machines. If that persists, another node takes over the zone, since
+    /// it may be able to reach the provider.
     pub(super) fn note_silence(&self, error: &DriverError) {
         let Some(provider) = &self.tools.provider else { return };
-        // Who is throttled was heard; another node would be as well.
+        // Throttling shows that the provider is reachable, and would affect another node too.
         if error.kind != ErrorKind::Throttled {
             self.tools.host.note_refusal(Some(error.to_string()));
         }
         self.tools.refusals.note(provider, error);
     }
 
-    /// Asks for each machine that should have been listed. Of one that the provider does not call absent then nothing is
-    /// known.
+    /// Looks up each machine that the listing should have contained. If a lookup fails, the machine's state is unknown,
+    /// not absent.
     pub(super) async fn look_for_missing(
         &self,
         state: &State,
         observed: &mut BTreeMap<VmId, Observation>,
         unseen: &mut BTreeMap<VmId, DriverError>,
     ) {
-        /// Questions at one time.
+        /// Concurrent lookups.
         const PARALLEL: usize = 8;
-        /// How long an answer may take.
+        /// Timeout of a lookup.
         const PATIENCE: Duration = Duration::from_secs(10);
         let here = state.instances_on(self.tools.host.id);
         let missing = here.filter(|instance| {
@@ -123,7 +124,7 @@ impl HostState {
         }
     }
 
-    /// Deletes machines of ours that no VM wants, once that is certain.
+    /// Deletes this cluster's machines that certainly belong to no VM.
     pub(super) async fn settle_unwanted(&mut self, state: &State) {
         let host = self.tools.host.clone();
         let found = match within(host.driver.orphans(&state.vms_around(host.id))).await {
@@ -138,7 +139,7 @@ impl HostState {
             self.staying = 0;
             return;
         }
-        // What was there when it was listed was placed before: the newest state knows of it.
+        // Every listed machine was placed before the listing, so a linearizable read after it includes its instance.
         let Ok(view) = self.tools.store.read(Consistency::Linearizable).await else { return };
         let before = std::mem::take(&mut self.unwanted);
         let mut staying = 0;
@@ -174,8 +175,8 @@ impl HostState {
         self.ended.retain(|machine| self.unwanted.contains_key(machine));
     }
 
-    /// Has the guest of a machine from before a restore end, if its VM goes on elsewhere: it would run twice. Once it has
-    /// ended, people can start it again and save what is in it.
+    /// Shuts down a machine from before a restore if its VM continues elsewhere, since the guest would run twice.
+    /// Afterwards users can start it again to save its data.
     async fn end_twin(&mut self, state: &State, orphan: &Orphan) {
         let host = &self.tools.host;
         if !orphan.running {
@@ -203,14 +204,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_what_is_ours_alone_and_long_unwanted_is_deleted() {
+    fn only_long_unwanted_machines_of_this_epoch_are_deleted() {
         let (short, long) = (UNWANTED_FOR - Duration::from_secs(1), UNWANTED_FOR);
         for (rented, now, found_for, expected) in [
             (2, 2, Duration::ZERO, Fate::Waits),
             (2, 2, short, Fate::Waits),
             (2, 2, long, Fate::Goes),
             (1, 2, long, Fate::Stays),
-            // A restored cluster may meet machines of the one that went on.
+            // A restored cluster may find machines from a later epoch of the original cluster.
             (3, 2, long, Fate::Stays),
         ] {
             let found = fate(rented, now, found_for);
@@ -219,7 +220,7 @@ mod tests {
     }
 
     #[test]
-    fn the_key_is_read_from_what_a_machine_is_deleted_by() {
+    fn key_is_parsed_from_the_orphan_id() {
         let (vm, since) = (VmId::from_untyped_uuid(uuid::Uuid::from_u128(7)), Fence::new(2, 3));
         assert_eq!(key(&orphan_id(vm, since)), Some((vm, since)));
         for other in ["i-0abc", "", &vm.to_string(), &format!("{vm}.x")] {

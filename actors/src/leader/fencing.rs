@@ -1,4 +1,4 @@
-//! Has the power of silent hosts cut, when VMs wait for it.
+//! Powers off unreachable hosts with fencing agents, when VMs are waiting to fail over.
 
 use std::{collections::BTreeMap, process::Stdio, time::Duration};
 
@@ -15,19 +15,19 @@ use tokio::{task::JoinHandle, time::Instant};
 
 use crate::context::{FencingAgent, NodeContext};
 
-/// Before an agent that failed is sent again: at first, and at most.
+/// First and longest delay before a failed agent is run again.
 const RETRY_MIN: Duration = Duration::from_secs(2);
 const RETRY_MAX: Duration = Duration::from_secs(60);
-/// A lease that was not renewed for so long is silence, milliseconds.
+/// A host whose lease was not renewed for this long counts as unreachable, ms.
 const BEATS_MISSED_MS: u64 = 1_500;
-/// What is kept of what an agent that failed has said.
+/// Bytes of a failed agent's stderr that are kept.
 const SAID_BYTES_MAX: usize = 500;
 
 /// The unreachable hosts, and the last run of each one's agent.
 #[derive(Default)]
 pub(super) struct Fencers {
-    /// Since when this leader has seen hosts silent: what it has only read of may be long over, as after a
-    /// cold start of all.
+    /// Since when this leader itself has seen each host unreachable. The state may describe an outage that is long
+    /// over, as after a cold start of the cluster.
     silent: BTreeMap<HostId, Instant>,
     sent: BTreeMap<HostId, Sent>,
 }
@@ -39,13 +39,13 @@ struct Sent {
 }
 
 impl Fencers {
-    /// Sends agents to the hosts that need it; does not wait for them.
+    /// Starts the agents of the hosts that need fencing, without waiting for them.
     pub(super) fn act(&mut self, context: &NodeContext) {
         let store = &context.store;
         let (view, followers) = (store.view(), store.status().followers);
         for agent in context.agents.iter() {
             let Some(host) = view.state.host_named(&agent.host) else { continue };
-            // A node that answers is not off, whatever holds its host up.
+            // If the host's node responds, the machine is not off, whatever delays its lease.
             let answers = followers
                 .get(&host.node)
                 .and_then(|follower| follower.silent_ms)
@@ -79,8 +79,8 @@ fn pause(times: u32) -> Duration {
     (RETRY_MIN * 2_u32.saturating_pow(times.min(8))).min(RETRY_MAX)
 }
 
-/// Whether a host is silent, and somebody waits for it. One whose node said that it would be away is waited for, and one
-/// that was not heard of in this epoch is left to people.
+/// Whether a host is unreachable and a VM is waiting to fail over from it. A host with an announced absence is waited
+/// for. A host without a lease in this epoch is left to admins.
 fn is_due(state: &State, host: &Host) -> bool {
     let silent = match (host.status, state.leases.get(&host.id)) {
         (Status::Lost, _) => true,
@@ -105,10 +105,10 @@ fn is_due(state: &State, host: &Host) -> bool {
         })
 }
 
-/// Sends one agent, and tells the cluster when the host is off. What fails is tried again.
+/// Runs one agent, and reports to the cluster when the host is off. The caller retries failures.
 async fn fence(store: Store, agent: FencingAgent, host: Host) {
     let Some(boot) = host.boot() else { return };
-    // A leader that was paused and is none any more must not cut the power of a host that is well.
+    // A leader that was paused and deposed meanwhile must not power off a healthy host.
     let newest = match store.read(Consistency::Linearizable).await {
         Ok(newest) => newest,
         Err(error) => {
@@ -134,7 +134,7 @@ async fn fence(store: Store, agent: FencingAgent, host: Host) {
     }
 }
 
-/// Runs an agent to its end.
+/// Runs an agent until it exits or times out.
 async fn run(agent: &FencingAgent) -> Result<(), String> {
     let child = tokio::process::Command::new(&agent.program)
         .args(&agent.arguments)

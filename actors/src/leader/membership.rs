@@ -1,4 +1,5 @@
-//! Who votes: up to `voters-max` nodes that keep up; the rest follow. One change at a time.
+//! Chooses the voters: up to `voters-max` nodes that keep up with the log. The rest are learners. Makes one change at a
+//! time.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -8,50 +9,50 @@ use std::{
 use domain::{State, id::NodeId, setting::Key};
 use raft_store::{Status, Store};
 
-/// Entries that a node may be behind and still counts as caught up.
+/// Most entries that a node may lag and still count as caught up.
 const LAG_MAX: u64 = 1_000;
-/// How long it must have been caught up before it gets a vote: longer than a silence that is not noticed yet. Until then
-/// the cluster bears fewer losses.
+/// How long a learner must stay caught up before it is promoted: longer than an outage can go unnoticed. Until then the
+/// cluster tolerates fewer failures.
 const STEADY: Duration = Duration::from_secs(2);
-/// A peer not heard of for this long, milliseconds, is not steady.
+/// A peer that has not responded for this long is not steady, ms.
 const SILENCE_MS_MAX: u64 = 1_000;
 
-/// A change of the group.
+/// A change of the Raft membership.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Change {
-    /// Let a member follow.
+    /// Add a cluster member as a learner.
     Add(NodeId),
-    /// Give exactly these a vote.
+    /// Replace the voters with this set.
     Voters(BTreeSet<NodeId>),
-    /// Take out a node that is no member any more.
+    /// Remove a learner that is no longer a cluster member.
     Remove(NodeId),
-    /// Hand the leadership over: this node is no member any more.
+    /// Transfer leadership to this node, because the leader is no longer a cluster member.
     StepDown(NodeId),
 }
 
-/// What the rules need to know of the group.
+/// The inputs for choosing the next change.
 #[derive(Clone, Debug, Default)]
 pub struct Group {
-    /// This node, which leads.
+    /// This node, the leader.
     pub me: NodeId,
-    /// The members, as the state has them.
+    /// The cluster's members according to the state.
     pub members: BTreeSet<NodeId>,
     /// The voters.
     pub voters: BTreeSet<NodeId>,
-    /// The followers without a vote.
+    /// The nodes that replicate the log but do not vote.
     pub learners: BTreeSet<NodeId>,
-    /// Followers that have kept up for a while.
+    /// Followers that have been caught up and reachable for at least 2 s.
     pub steady: BTreeSet<NodeId>,
-    /// Followers that were heard of just now.
+    /// Followers that responded within the last second.
     pub heard: BTreeSet<NodeId>,
-    /// Voters that were silent for longer than the grace.
+    /// Voters that have been unreachable for longer than the grace period.
     pub lost: BTreeSet<NodeId>,
     /// The setting `voters-max`.
     pub voters_max: usize,
 }
 
-/// The next change, if one is due. Votes are given and taken only if more than half of those that are to vote then are
-/// heard of: otherwise nothing could be decided any more, not even that the change is over.
+/// Returns the next change, if one is due. The voters change only if a majority of the new set is reachable. Otherwise
+/// nothing could be committed any more, not even the end of the change.
 #[must_use]
 pub fn next_change(group: &Group) -> Option<Change> {
     due_change(group).filter(|change| match change {
@@ -84,7 +85,7 @@ fn due_change(group: &Group) -> Option<Change> {
     }
     let spare = group.learners.intersection(&group.steady).next();
     if group.voters.len() > group.voters_max {
-        // The lost ones first, never the leader.
+        // Demote lost voters first, and never the leader.
         let others = || group.voters.iter().filter(|node| **node != group.me);
         let least =
             others().find(|node| group.lost.contains(node)).or_else(|| others().next_back())?;
@@ -98,7 +99,7 @@ fn due_change(group: &Group) -> Option<Change> {
     swap(Some(lost), Some(spare))
 }
 
-/// Watches the followers and makes one change after the other.
+/// Tracks the followers' health and makes one membership change at a time.
 #[derive(Default)]
 pub(crate) struct Observer {
     steady_since: BTreeMap<NodeId, Instant>,
@@ -111,7 +112,7 @@ impl Observer {
         let view = store.view();
         self.observe(&status);
         let group = self.group(&status, &view.state);
-        // What was left half done comes first: two sets in force bear fewer losses than one.
+        // Finish an incomplete change first: joint consensus tolerates fewer failures than a single voter set.
         let unfinished = status.unfinished.clone().map(Change::Voters);
         let Some(change) = unfinished.or_else(|| next_change(&group)) else { return };
         let address = |node| view.state.nodes.get(&node).map(|row| row.peer_address.clone());
@@ -182,32 +183,32 @@ mod tests {
         nodes.iter().copied().collect()
     }
 
-    /// Members, voters, learners, steady, lost, and the change that is due, with `voters-max` 3. Who is not lost is heard
-    /// of.
+    /// Members, voters, learners, steady, lost, and the expected change, with `voters-max` 3. Nodes that are not lost
+    /// are reachable.
     #[test]
-    fn the_table() {
+    fn next_change_matches_the_table() {
         let voters = |nodes: &[NodeId]| Some(Change::Voters(set(nodes)));
         type Row<'a> = (&'a [u64], &'a [u64], &'a [u64], &'a [u64], &'a [u64], Option<Change>);
         let table: &[Row] = &[
-            // At rest.
+            // Nothing to change.
             (&[1], &[1], &[], &[], &[], None),
             (&[1, 2, 3], &[1, 2, 3], &[], &[2, 3], &[], None),
-            // A member joins, follows, keeps up, votes.
+            // A new member becomes a learner, catches up, and is promoted.
             (&[1, 2], &[1], &[], &[], &[], Some(Change::Add(2))),
             (&[1, 2], &[1], &[2], &[], &[], None),
             (&[1, 2], &[1], &[2], &[2], &[], voters(&[1, 2])),
-            // There are votes enough.
+            // There are enough voters.
             (&[1, 2, 3, 4], &[1, 2, 3], &[4], &[2, 3, 4], &[], None),
-            // A lost voter is replaced, but only by one that keeps up.
+            // A lost voter is replaced, but only by a steady learner.
             (&[1, 2, 3, 4], &[1, 2, 3], &[4], &[2], &[3], None),
             (&[1, 2, 3, 4], &[1, 2, 3], &[4], &[2, 4], &[3], voters(&[1, 2, 4])),
-            // A removed node loses its vote, then its place.
+            // A removed node is demoted, then removed from the group.
             (&[1, 2], &[1, 2, 3], &[], &[2, 3], &[], voters(&[1, 2])),
             (&[1, 2], &[1, 2], &[3], &[2], &[], Some(Change::Remove(3))),
             // The leader itself was removed.
             (&[2, 3], &[1, 2, 3], &[], &[3], &[], Some(Change::StepDown(3))),
             (&[2, 3], &[1, 2, 3], &[], &[], &[], None),
-            // The setting was lowered: a lost one goes first, the leader never.
+            // The setting was lowered: a lost voter is demoted first, the leader never.
             (&[1, 2, 3, 4], &[1, 2, 3, 4], &[], &[3, 4], &[2], voters(&[1, 3, 4])),
             (&[1, 2, 3, 4], &[1, 2, 3, 4], &[], &[2, 3, 4], &[], voters(&[1, 2, 3])),
         ];
@@ -227,14 +228,14 @@ mod tests {
         }
     }
 
-    /// Voters, who of the others is heard of, and whether one that was removed loses its vote.
+    /// Voters, the removed node, the reachable followers, and whether the removed node is demoted.
     #[test]
     fn no_change_leaves_the_group_without_a_majority() {
         type Row<'a> = (&'a [u64], u64, &'a [u64], bool);
         let table: &[Row] = &[
             (&[1, 2, 3], 3, &[2, 3], true),
             (&[1, 2, 3], 3, &[3], false),
-            // The one that is gone may go.
+            // The unreachable node itself can be removed.
             (&[1, 2, 3], 2, &[3], true),
             (&[1, 2, 3, 4, 5], 5, &[3, 5], false),
             (&[1, 2, 3, 4, 5], 5, &[3, 4, 5], true),

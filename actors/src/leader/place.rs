@@ -1,4 +1,4 @@
-//! Gives hosts to VMs that have none.
+//! Proposes placements: for new VMs, failovers, drains and migrations.
 
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
@@ -18,13 +18,13 @@ use planner::place::Placement;
 use raft_store::Store;
 use tokio::time::Instant;
 
-/// Makes plans.
+/// Runs the planner and proposes its results.
 pub(super) struct Placer {
-    /// When VMs without a host are looked at again.
+    /// Earliest time for the next plan for unplaced VMs.
     next: Instant,
-    /// Whether those that fit nowhere are then told why.
+    /// Whether that plan also records why VMs are unplaceable.
     explains: bool,
-    /// How many got a host by the last look.
+    /// Number of VMs that the last pass placed.
     placed: usize,
 }
 
@@ -35,8 +35,8 @@ impl Default for Placer {
 }
 
 impl Placer {
-    /// One plan of each kind, proposed. With `explain`, VMs that fit nowhere are told why. The answer is when to come
-    /// again for those that were not looked at.
+    /// Makes and proposes one plan of each kind. With `explain`, also records why VMs are unplaceable. If unplaced VMs
+    /// were skipped, returns the time to call again.
     pub(super) async fn act(&mut self, store: &Store, explain: bool) -> Option<Instant> {
         let state = for_planning(store);
         self.explains |= explain;
@@ -53,27 +53,27 @@ impl Placer {
         (waits && !looks).then_some(self.next)
     }
 
-    /// Least time from the last look at what changed to the next: many changes then share one. The first is looked at at
-    /// once. Each placement delays changes that clients wait for, and so does each report that follows from it.
+    /// Returns the least time between two passes, so that changes are batched. The first change is handled at once.
+    /// Each placement, and each report that follows it, delays the writes that clients wait for.
     pub(super) fn pause(&self) -> Duration {
-        /// More come in a pause only from clients that do not wait for their VMs.
+        /// More than this arrive between two passes only from clients that do not wait for their VMs.
         const FEW: usize = 16;
         match self.placed {
-            // Of a full plan more are left.
+            // A full batch means that more VMs are waiting.
             0..=FEW | limit::BATCH_MAX.. => Duration::from_millis(30),
             _ => Duration::from_millis(100),
         }
     }
 
-    /// A plan for VMs without a host. All of them are looked at, and there may be thousands that fit nowhere: it is made
-    /// where nobody waits for the thread.
+    /// Plans the unplaced VMs. Runs on a blocking thread, since it considers all of them and thousands may be
+    /// unplaceable.
     async fn plan(&mut self, state: State) -> Placement {
         let begun = Instant::now();
         let planned =
             tokio::task::spawn_blocking(move || planner::place::place(&state, limit::BATCH_MAX));
         let plan = planned.await.unwrap_or_else(|error| match error.try_into_panic() {
             Ok(panic) => std::panic::resume_unwind(panic),
-            // This node ends.
+            // The runtime is shutting down.
             Err(_) => Placement::default(),
         });
         let found = (plan.placed.len(), plan.unplaceable.len());
@@ -101,15 +101,15 @@ fn for_planning(store: &Store) -> State {
     state
 }
 
-/// How long VMs without a host are left alone after a plan that took so long, and found hosts for so many and none for so
-/// many: about a tenth of the time may go into those that fit nowhere. It is never long.
+/// Returns the delay before the next plan, given the last one's duration and its numbers of placed and unplaceable VMs.
+/// Unplaceable VMs get about a tenth of the time. At most 1 s.
 fn rest(took: Duration, (placed, hopeless): (usize, usize)) -> Duration {
     const TIMES: f64 = 9.0;
     const LONGEST: Duration = Duration::from_secs(1);
     took.mul_f64(TIMES * hopeless as f64 / (placed + hopeless).max(1) as f64).min(LONGEST)
 }
 
-/// What has a host that it must leave, or is to.
+/// Plans failovers, drains and migration targets.
 async fn others(store: &Store, state: &State, explain: bool) {
     relocate(store, state, explain).await;
     if explain {
@@ -121,7 +121,7 @@ async fn others(store: &Store, state: &State, explain: bool) {
     }
 }
 
-/// Has VMs of lost hosts placed anew; where, the next plan says.
+/// Proposes failovers for the VMs of lost hosts. The next plan chooses their new hosts.
 async fn relocate(store: &Store, state: &State, explain: bool) {
     let mut plan = planner::place::failover(state);
     let rows: Vec<_> = plan.placed.drain(..).map(|(vm, _)| (vm, operation())).collect();
@@ -138,10 +138,10 @@ fn operation() -> OperationId {
     OperationId::from_untyped_uuid(uuid::Uuid::now_v7())
 }
 
-/// Has guests leave the hosts that are being drained, a few more than there are workers.
+/// Starts migrations off draining hosts, keeping up to twice as many queued as there are workers.
 async fn evacuate(store: &Store, state: &State) {
     let workers = usize::try_from(state.workers(Class::Migrations)).unwrap_or(usize::MAX);
-    // What people asked for does not hold a drain up; the turns go by priority.
+    // Migrations requested by users do not count, so they cannot block a drain. The queue is ordered by priority.
     let ours = |operation: &&Arc<Operation>| matches!(operation.author, Principal::Node(_));
     let room = (2 * workers).saturating_sub(state.waiting(Class::Migrations).filter(ours).count());
     let leavers = planner::place::leavers(state, room.min(limit::BATCH_MAX));
@@ -176,7 +176,7 @@ async fn propose(
         .unplaceable
         .into_iter()
         .filter(|(vm, reason)| why(state, *vm) != Some(&*limit::clip(reason)))
-        // The rest is told in later rounds.
+        // The rest are recorded in later passes.
         .take(limit::BATCH_MAX)
         .map(|(vm, reason)| (vm, reason.to_string()))
         .collect();
@@ -188,7 +188,7 @@ async fn propose(
     }
 }
 
-/// What is known already of why no host takes it.
+/// Returns the recorded reason why a VM is unplaceable.
 fn why(state: &State, vm: VmId) -> Option<&str> {
     match state.migration_of(vm) {
         Some((operation, _)) => Some(&operation.message),
@@ -201,8 +201,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_what_fits_nowhere_is_left_alone() {
-        // How long the plan took, for how many it found hosts and for how many none, and how long they are left alone.
+    fn only_unplaceable_vms_delay_the_next_plan() {
+        // Duration of the plan, placed VMs, unplaceable VMs, and the expected delay.
         for (took_ms, placed, hopeless, ms) in [
             (10, 0, 0, 0),
             (10, 1, 0, 0),

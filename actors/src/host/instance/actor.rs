@@ -1,4 +1,4 @@
-//! The actor that runs one task on an instance. Its exit reason says when the host should look at the instance again.
+//! The actor that runs one task on an instance. Its exit reason tells the host's actor when to recheck the instance.
 
 use domain::instance::Action;
 use ractor::{Actor, ActorProcessingErr, ActorRef};
@@ -23,7 +23,7 @@ impl InstanceActor {
 
 impl Actor for InstanceActor {
     type Msg = Wake;
-    /// Handed on from future to future while an actor begins, and large.
+    /// Boxed, because it is large and is moved through several futures while the actor starts.
     type State = Box<Task>;
     type Arguments = Box<Task>;
 
@@ -44,7 +44,7 @@ impl Actor for InstanceActor {
     ) -> Result<(), ActorProcessingErr> {
         wake.taken(NAME);
         injected_panic::may_panic();
-        // It is large, and would be moved with each future around it.
+        // Boxed, because this future is large and would be moved with each one that wraps it.
         let run = Box::pin(task.run().instrument(task.context.clone()));
         let done = match task.trace {
             Some(trace) => telemetry::trace::within(trace, run).await,
