@@ -1,30 +1,30 @@
-//! What a domain that is not ours would be as a VM.
+//! Describes the VM that a foreign domain would become if it were adopted.
 
 use domain::{
     id::VmId,
     vm::{Desired, Mac, VmSpec},
 };
 
-/// The image of VMs that were adopted: it has no files, since their disks were there before.
+/// Name of the image of adopted VMs. It has no files, because their disks already exist.
 pub const ADOPTED: &str = "adopted";
 
-/// A domain that is not ours, as it could become a VM.
+/// A foreign domain, described as a VM.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Adoptable {
-    /// Its id, which it keeps.
+    /// The domain's UUID, which becomes the VM's id.
     pub vm: VmId,
-    /// Its name on the hypervisor.
+    /// The domain's name on the hypervisor.
     pub name: String,
-    /// Whether its guest runs, stands still or has ended.
+    /// Whether the guest is running, paused or stopped.
     pub desired: Desired,
-    /// What it would be like from its next start on.
+    /// The spec that would apply from the next start.
     pub spec: VmSpec,
-    /// The hardware addresses of its cards, in their order.
+    /// The NICs' MAC addresses, in the order of the spec.
     pub macs: Vec<Mac>,
-    /// The files of its disks, in the order of the spec.
+    /// The disks' paths, in the order of the spec.
     pub disks: Vec<String>,
-    /// What it has and the VM would not have, for people.
+    /// Messages that list the domain's settings which the VM would lose.
     pub lost: Vec<String>,
-    /// Why it cannot become one as it is, each with the remedy.
+    /// Reasons why the domain cannot be adopted, each with its remedy.
     pub obstacles: Vec<String>,
 }

@@ -1,5 +1,5 @@
-//! What not every driver can do. One that can says so by handing out the trait; the others keep the refusal of
-//! [`Driver`](crate::Driver). What a host reports to the cluster follows from that.
+//! Optional capabilities. A driver that has one returns its trait; the default methods of [`Driver`](crate::Driver)
+//! refuse. The capabilities that a host reports to the cluster are derived from this.
 
 use std::{collections::BTreeMap, path::PathBuf};
 
@@ -16,46 +16,44 @@ use domain::{
 
 use crate::{DriverError, ErrorKind, Order};
 
-/// Pauses guests. [`Driver::resume`](crate::Driver::resume) lets them go on, as it does with those that have come.
+/// Pauses guests. [`Driver::resume`](crate::Driver::resume) resumes them, as it does migrated guests.
 #[async_trait]
 pub trait Pause: Send + Sync {
-    /// Lets the guest stand still in memory.
+    /// Pauses the guest in memory.
     async fn pause(&self, vm: VmId, fence: Fence) -> Result<(), DriverError>;
 }
 
-/// Connects people to guests.
+/// Gives access to guests' serial consoles.
 #[async_trait]
 pub trait Console: Send + Sync {
-    /// A Unix socket on this machine that carries the guest's serial console both ways, for one
-    /// connection at a time.
+    /// Returns a local Unix socket for the guest's serial input and output. It accepts one connection at a time.
     async fn console_socket(&self, vm: VmId) -> Result<PathBuf, DriverError>;
 }
 
-/// Changes the disks and network cards of an instance while it is there.
+/// Changes the disks and NICs of an existing instance.
 #[async_trait]
 pub trait Reconfigure: Send + Sync {
-    /// Brings disks and cards in line with the order, whether the guest runs or not: takes snapshots, goes back to one,
-    /// attaches, detaches and grows disks, plugs cards. Once all of it is so, [`Observation::changes`] says the order's
-    /// number. Layers of which nobody needs the boundary are merged afterwards, without anybody waiting.
+    /// Reconciles disks and NICs with `order`, whether the guest runs or not: takes snapshots, rolls back, attaches,
+    /// detaches and grows disks, and hotplugs NICs. When all is done, [`Observation::changes`] equals
+    /// `order.disks.changes`. Layers that no snapshot needs are merged later, in the background.
     ///
-    /// A guest that does not give a disk back keeps it: that is a failure that may pass. A way back needs a guest that
-    /// has ended.
+    /// If the guest does not release a disk, it keeps the disk and the error is transient. A rollback needs a stopped
+    /// guest.
     ///
     /// [`Observation::changes`]: crate::Observation::changes
     async fn reconfigure(&self, order: &Order) -> Result<(), DriverError>;
 
-    /// Removes a copy of a volume's files, or of a VM's own disks, that nobody uses any more, for good. One that is gone
-    /// already is a success. While a guest has it, that is a failure that may pass: a cluster that was restored from a
-    /// backup may not know of it.
+    /// Deletes an unused copy of a volume or of a VM's own disks. Succeeds if the copy is already missing. Fails with a
+    /// transient error while a guest has it open, which a cluster that was restored from a backup may not know.
     async fn remove_volume(&self, files: &Files) -> Result<(), DriverError>;
 
-    /// Copies the files of a volume, or a VM's own disks, or goes on with it. The answer is how far it is; nothing once the copy
-    /// is whole, on disk, and used. It is given up when nobody asks for it any more.
+    /// Starts or continues copying a volume or a VM's own disks. Returns the progress, or `None` once the copy is
+    /// complete, durable and current. The copy is cancelled if it is no longer polled.
     ///
-    /// `order` is that of the VM that has them. Its guest may run, and writes to them meanwhile. When nothing remains to be
-    /// copied, the answer says so, and goes on saying so until the errand lets the copy take their place. Then the guest goes
-    /// over to it, and whoever starts it finds all that it has written, whatever dies at whatever moment: until an order names
-    /// the copy, it says that it [may count](domain::disk::Disks::may_count).
+    /// `order` belongs to the VM that has the disks, whose guest may keep writing to them. Once the copy is in sync,
+    /// the progress shows no remaining bytes until `errand.pivots` is set. Then the guest pivots to the copy. Whichever
+    /// process dies at whichever moment, the next start finds all the guest's writes: until an `Order` names the copy
+    /// as current, it lists it in [`may_count`](domain::disk::Disks::may_count).
     async fn copy_volume(
         &self,
         errand: &Errand,
@@ -63,29 +61,30 @@ pub trait Reconfigure: Send + Sync {
     ) -> Result<Option<Progress>, DriverError>;
 }
 
-/// The largest picture of a screen, bytes.
+/// The largest screenshot, bytes.
 pub const PICTURE_BYTES_MAX: usize = 32 << 20;
 
 /// Shows the screens of guests.
 #[async_trait]
 pub trait Screen: Send + Sync {
-    /// A Unix socket on this machine that speaks VNC (RFB) for a running guest, for several connections at a time.
+    /// Returns a local Unix socket that speaks VNC (RFB) for a running guest. It accepts several connections at a time.
     async fn screen_socket(&self, vm: VmId) -> Result<PathBuf, DriverError>;
 
-    /// What a running guest's screen shows, as PNG of at most [`PICTURE_BYTES_MAX`].
+    /// Takes a screenshot of a running guest: a PNG of at most [`PICTURE_BYTES_MAX`].
     async fn picture(&self, vm: VmId) -> Result<Vec<u8>, DriverError>;
 }
 
 /// Rents machines, and knows what they cost.
 #[async_trait]
 pub trait Market: Send + Sync {
-    /// The machine types of the zone's region, with their prices, and of when these are, Unix milliseconds.
+    /// Returns the machine types of the zone's region with their prices, and the date of the prices in Unix
+    /// milliseconds.
     async fn offers(&self) -> Result<(Vec<Offer>, u64), DriverError>;
 
-    /// Whether the VM was last seen without a machine because the provider had taken it back.
+    /// Whether the VM's machine was missing at the last observation because the provider had preempted it.
     fn has_taken_back(&self, vm: VmId) -> bool;
 
-    /// Tells the driver which machines the cluster's state has in the zone. It replaces what was told before.
+    /// Sets the machines that the cluster's state has in the zone, replacing the previous set.
     fn expect_machines(&self, machines: BTreeMap<VmId, ExpectedMachine>);
 
     /// The VM's machine as it was observed last, unless it is missing.
@@ -101,16 +100,16 @@ pub trait Market: Send + Sync {
     async fn reboot_gracefully(&self, vm: VmId, fence: Fence) -> Result<(), DriverError>;
 }
 
-/// A machine that the cluster's state has.
+/// A machine according to the cluster's state.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ExpectedMachine {
-    /// The entry in its key.
+    /// The log entry that is part of the machine's key.
     pub since: Fence,
     /// The provider's id, once a driver has reported it.
     pub id: Option<String>,
 }
 
-/// What a driver answers that cannot do this.
+/// The error for an unsupported capability.
 pub(crate) fn lacking(capability: Capability) -> DriverError {
     let message = format!("the host's driver does not support `{}`", capability.as_str());
     DriverError::new(ErrorKind::Permanent, message)

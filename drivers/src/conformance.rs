@@ -1,5 +1,4 @@
-//! What every driver must do. One suite for all of them: a driver's own test makes a [`Fixture`] and
-//! calls [`run`].
+//! The conformance suite that every driver must pass. A driver's test implements [`Fixture`] and calls [`run`].
 
 mod bare;
 mod disks;
@@ -23,31 +22,30 @@ use domain::{
 
 use crate::{Driver, DriverError, ErrorKind, Order};
 
-/// A driver under test, and hands to shake its world.
+/// A driver under test, with hooks to inject faults.
 #[async_trait]
 pub trait Fixture: Send + Sync {
-    /// The driver.
+    /// The driver under test.
     fn driver(&self) -> &dyn Driver;
-    /// An order for an instance nobody has seen, under this fence.
+    /// Returns an `Order` for a new VM, under this fence.
     fn order(&self, fence: Fence) -> Order;
-    /// Ends the guest behind the driver's back, as a crash does.
+    /// Ends the guest without the driver's knowledge, like a crash.
     async fn crash(&self, vm: VmId);
-    /// Takes a VM's disks away behind the driver's back, as a file system does that is not mounted, or brings
-    /// them back.
+    /// Hides a VM's disks from the driver, like an unmounted file system, or restores them.
     async fn mislay(&self, vm: VmId, away: bool);
-    /// Longest time a guest needs to do what it is asked.
+    /// Timeout for a guest to reach a requested state.
     fn patience(&self) -> Duration;
-    /// Ends the driver's process, if it has one, and starts another one in its place. Guests go on.
+    /// Restarts the driver's process, if it has one. Guests keep running.
     async fn restart(&self) {}
 }
 
-/// What went wrong.
+/// A failed case.
 #[derive(Debug, thiserror::Error)]
 #[error("{case}: {problem}")]
 pub struct Failure {
-    /// The case.
+    /// The case's name.
     pub case: &'static str,
-    /// What was seen.
+    /// The unexpected behaviour.
     pub problem: String,
 }
 
@@ -81,13 +79,12 @@ fn fence(index: u64) -> Fence {
     Fence::new(1, index)
 }
 
-/// Whether its host is a zone in which machines are rented. They run as soon as they are made, and have their disks
-/// with them.
+/// Whether the host is a provider's zone. Rented machines run as soon as they are created, and include their disks.
 fn rents(driver: &dyn Driver) -> bool {
     driver.market().is_some()
 }
 
-/// What an instance is that was made.
+/// The expected state after `prepare`.
 fn made(driver: &dyn Driver) -> Observed {
     if rents(driver) { Observed::Running } else { Observed::Ready }
 }
@@ -96,7 +93,7 @@ async fn can(driver: &dyn Driver, capability: Capability) -> Result<bool, String
     Ok(!ok(driver.lacks().await)?.contains(&capability))
 }
 
-/// Waits until the instance is as expected: guests take their time, and absence may take some to prove.
+/// Waits until the instance is in the expected state. Guests are slow, and proving absence may take time too.
 async fn await_instance(
     fixture: &dyn Fixture,
     vm: VmId,
@@ -116,8 +113,8 @@ async fn await_instance(
     }
 }
 
-/// Asks until the guest has ended: one that is still booting does not hear the first request, and one that is still being
-/// restarted cannot be asked yet.
+/// Repeats the shutdown request until the guest has ended. A booting guest misses the request, and a rebooting one
+/// refuses it.
 async fn shut_down(fixture: &dyn Fixture, order: &Order) -> Result<(), String> {
     let deadline = tokio::time::Instant::now() + fixture.patience();
     while tokio::time::Instant::now() < deadline {
@@ -246,7 +243,7 @@ async fn fenced(fixture: &dyn Fixture) -> Result<(), String> {
     }
     await_instance(fixture, id, |seen| seen == made(driver)).await?;
     ok(driver.release(id, new.fence).await)?;
-    // The fence outlives the instance: a call that was under way for long must not bring it back.
+    // The fence outlives the instance, so that a delayed call cannot recreate it.
     for late in [old, new] {
         refused(driver.prepare(&late).await, ErrorKind::Fenced)?;
     }
@@ -261,7 +258,7 @@ async fn crash_seen(fixture: &dyn Fixture) -> Result<(), String> {
     ok(driver.start(&order).await)?;
     fixture.crash(order.vm).await;
     if rents(driver) {
-        // Providers tell nobody, and do not say how a guest has ended.
+        // Providers send no events, and do not report how a guest has ended.
         await_instance(fixture, order.vm, |seen| matches!(seen, Observed::Stopped(_))).await?;
         return ok(driver.release(order.vm, order.fence).await);
     }
@@ -283,7 +280,7 @@ async fn crash_seen(fixture: &dyn Fixture) -> Result<(), String> {
 async fn absent(fixture: &dyn Fixture) -> Result<(), String> {
     let driver = fixture.driver();
     let order = fixture.order(fence(1));
-    // Of a VM that it has never heard of a zone says so only after a minute. Its own tests wait for that.
+    // A zone reports an unknown VM as absent only after a minute. The zone's own tests cover that.
     if !rents(driver) {
         await_instance(fixture, order.vm, |seen| seen == Observed::Absent).await?;
     }
@@ -316,7 +313,7 @@ async fn release_anywhere(fixture: &dyn Fixture) -> Result<(), String> {
     Ok(())
 }
 
-/// So does what was seen of fences.
+/// Guests and fences survive a restart of the driver.
 async fn outlived(fixture: &dyn Fixture) -> Result<(), String> {
     let driver = fixture.driver();
     let order = fixture.order(fence(9));

@@ -1,18 +1,18 @@
-//! How a driver fails.
+//! Driver errors.
 
 use strum::{IntoStaticStr, VariantArray};
 
-/// What a failure means for the one who asked.
+/// The class of an error, which tells the caller how to react.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, IntoStaticStr, VariantArray)]
 #[strum(serialize_all = "snake_case")]
 pub enum ErrorKind {
-    /// It did not happen; trying again may help.
+    /// Nothing was changed; a retry may succeed.
     Transient,
-    /// It did not happen, and will not without a change.
+    /// Nothing was changed, and a retry fails too until the cause is fixed.
     Permanent,
-    /// The instance, or something it needs, is not there.
+    /// The instance, or something that it needs, is missing.
     NotFound,
-    /// The instance is in a state in which this cannot be done; observe it.
+    /// The instance's state does not allow the call; observe it.
     Conflict,
     /// An account's limit is reached.
     Quota,
@@ -20,16 +20,15 @@ pub enum ErrorKind {
     Capacity,
     /// Too many calls; wait.
     Throttled,
-    /// Somebody else still holds a lock on what it needs, as a host that was lost does for a while. It did not
-    /// happen; wait.
+    /// Another process, such as one on a lost host, holds a lock that the call needs. Nothing was changed; retry later.
     Locked,
-    /// The driver may not do this.
+    /// The driver lacks permission.
     Auth,
     /// A higher fence was seen: the caller is no longer the owner.
     Fenced,
-    /// The other side answered what the driver does not understand.
+    /// The driver cannot understand a response.
     Protocol,
-    /// It may have happened. Observe before acting again.
+    /// The call may have taken effect. Observe before acting again.
     Ambiguous,
 }
 
@@ -38,7 +37,7 @@ impl ErrorKind {
     pub const ALL: [ErrorKind; ErrorKind::VARIANTS.len()] =
         *ErrorKind::VARIANTS.first_chunk().expect("the lengths are equal");
 
-    /// Whether trying the same again is useless.
+    /// Whether retrying the same call is useless.
     #[must_use]
     pub const fn is_permanent(self) -> bool {
         match self {
@@ -66,9 +65,9 @@ impl ErrorKind {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{message} ({})", kind.as_str())]
 pub struct DriverError {
-    /// What it means.
+    /// How the caller should react.
     pub kind: ErrorKind,
-    /// What happened, for people.
+    /// A message for users.
     pub message: String,
 }
 

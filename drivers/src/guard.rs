@@ -1,4 +1,4 @@
-//! What ends a host's guests when the host cannot renew its lease.
+//! Client of the guard, which ends a host's guests when the host cannot renew its lease.
 
 use std::path::PathBuf;
 
@@ -7,27 +7,28 @@ use async_trait::async_trait;
 
 use crate::{DriverError, ErrorKind};
 
-/// A host's guard. It is no driver: it must work when the driver does not.
+/// A host's guard. It is separate from the driver, because it must work when the driver does not.
 #[async_trait]
 pub trait Guard: Send + Sync + 'static {
-    /// Lets guests execute until the deadline that follows from a renewal of the host's lease, and ends
-    /// them then. The answer is what it makes sure of under this lease.
+    /// Allows guests to execute until the deadline of a lease renewal, and ends them then. Returns the level of
+    /// protection that the guard guarantees under this lease.
     async fn hold(&self, warrant: Warrant) -> Result<Level, DriverError>;
 
-    /// Ends every guest at once, also those that are to stay.
+    /// Ends every guest at once, including those whose failover policy is to stay.
     async fn end(&self) -> Result<(), DriverError>;
 
-    /// Lets guests be: nobody counts on this guard any more, as the holder of this lease says.
+    /// Stops guarding and leaves the guests running. The holder of `lease` confirms that the cluster no longer relies
+    /// on this guard.
     async fn dismiss(&self, lease: u64) -> Result<(), DriverError>;
 }
 
-/// A guard that is a process of its own.
+/// A guard in a separate process.
 pub struct GuardProcess {
     socket: PathBuf,
 }
 
 impl GuardProcess {
-    /// The one that listens at `socket`.
+    /// Creates a client for the guard that listens on `socket`.
     #[must_use]
     pub fn new(socket: PathBuf) -> GuardProcess {
         GuardProcess { socket }
@@ -36,7 +37,7 @@ impl GuardProcess {
     async fn ask(&self, request: Request) -> Result<String, DriverError> {
         let socket = self.socket.clone();
         let asked = tokio::task::spawn_blocking(move || ::guard::ask(&socket, &request));
-        // To connect to one that stands still may take for ever.
+        // Connecting to a hung guard may block forever.
         let asked = match tokio::time::timeout(2 * ::guard::PATIENCE, asked).await {
             Ok(asked) => asked,
             Err(_) => return Err(DriverError::new(ErrorKind::Transient, "the guard hangs")),
@@ -56,7 +57,7 @@ impl GuardProcess {
 impl Guard for GuardProcess {
     async fn hold(&self, warrant: Warrant) -> Result<Level, DriverError> {
         let said = self.ask(Request::Hold(warrant)).await?;
-        // An older one has no watchdog and says nothing.
+        // An older guard has no watchdog and reports no level.
         Ok(if said == Level::Watchdog.as_str() { Level::Watchdog } else { Level::Guard })
     }
 

@@ -1,9 +1,7 @@
-//! The hands of a NovaCron cluster: what a hypervisor must be able to do, a simulated one, and the
-//! suite that every driver passes.
+//! Driver traits, the host simulator, and the conformance suite that every driver passes.
 //!
-//! A driver executes; it never decides. Each call carries the fence under which it is made, and a
-//! driver refuses a fence lower than the highest it has seen for that instance, durably: that is what
-//! keeps a stale owner's hands off.
+//! A driver executes; it never decides. Each call carries a fence. The driver durably stores the highest fence for each
+//! instance and refuses lower ones, so that a stale owner cannot change anything.
 
 mod adoption;
 mod capability;
@@ -49,29 +47,29 @@ use domain::{
 };
 use tokio::sync::broadcast;
 
-/// The life of instances on one host. Every call is idempotent: repeating it after a lost answer, or
-/// finding the work done already, is a success.
+/// The lifecycle of instances on one host. Every call is idempotent: it succeeds if it is repeated after a lost
+/// response, or if the work is already done.
 #[async_trait]
 pub trait Driver: Send + Sync + 'static {
-    /// What the host is and has.
+    /// Returns the host's kind, capacity, boot id and owner.
     async fn inventory(&self) -> Result<Inventory, DriverError>;
 
-    /// What is there of one instance. [`domain::instance::Observed::Absent`] means certainly nothing.
+    /// Observes one instance. [`domain::instance::Observed::Absent`] guarantees that it does not exist.
     async fn observe(&self, vm: VmId) -> Result<Observation, DriverError>;
 
-    /// What is there of all instances of ours; one that is not in the answer is certainly absent. Domains that
-    /// are not ours are only counted, in [`Inventory::foreign`].
+    /// Observes all instances. One that the result does not mention is guaranteed to be absent. Foreign domains are
+    /// only counted, in [`Inventory::foreign`].
     async fn observe_all(&self) -> Result<Overview, DriverError>;
 
-    /// Makes the instance: disks and definition. It does not run afterwards.
+    /// Creates the instance's disks and definition, without starting it.
     async fn prepare(&self, order: &Order) -> Result<(), DriverError>;
 
-    /// Starts the guest with the order's spec, if the host's guard lets guests execute under the
-    /// order's lease. That is seen after the guest is there and before its first instruction: a guard
-    /// whose deadline passes in between ends it.
+    /// Starts the guest with the spec in `order`, if the host's guard allows guests to execute under `order.lease`.
+    /// This is checked after the guest exists and before its first instruction, so a guard whose deadline passes in
+    /// between ends the guest.
     async fn start(&self, order: &Order) -> Result<(), DriverError>;
 
-    /// Asks the guest to shut down and returns at once. A guest may not listen: ask again.
+    /// Asks the guest to shut down and returns at once. The guest may ignore the request, so repeat it.
     async fn shutdown(&self, vm: VmId, fence: Fence) -> Result<(), DriverError>;
 
     /// Cuts the guest's power.
@@ -80,31 +78,30 @@ pub trait Driver: Send + Sync + 'static {
     /// Restarts the guest within its instance.
     async fn reboot(&self, vm: VmId, fence: Fence) -> Result<(), DriverError>;
 
-    /// Lets the guest go on, if the host's guard lets guests execute under `lease`. One that was halted because its disks lack
-    /// space stays so until there is some.
+    /// Resumes the guest, if the host's guard allows guests to execute under `lease`. A guest that was paused by a full
+    /// disk stays paused until there is free space.
     async fn resume(&self, vm: VmId, fence: Fence, lease: Fence) -> Result<(), DriverError>;
 
-    /// Ends the guest and removes instance and disks, but for those in a pool: afterwards it is certainly
-    /// absent.
+    /// Ends the guest and removes the instance with its disks, except disks in a pool. Success guarantees that the
+    /// instance is absent.
     async fn release(&self, vm: VmId, fence: Fence) -> Result<(), DriverError>;
 
-    /// Ends the guest and removes the instance, as `release` does, but keeps the disks that a guest may have written
-    /// to: they are an orphan from then on.
+    /// Like `release`, but keeps disks that a guest may have written to, as orphaned disks.
     async fn set_aside(&self, aside: &Aside, fence: Fence) -> Result<(), DriverError>;
 
-    /// The disks on the host that belong to no VM of these, at most [`ORPHANS_MAX`].
+    /// Lists the disks on the host that belong to no VM in `placed`, at most [`ORPHANS_MAX`].
     async fn orphans(&self, placed: &BTreeSet<VmId>) -> Result<Vec<Orphan>, DriverError>;
 
-    /// Removes disks that were set aside, for good. Those that are gone already are a success.
+    /// Deletes orphaned disks. Succeeds if they are already missing.
     async fn delete_orphan(&self, id: &str) -> Result<(), DriverError>;
 
-    /// Makes this host the owner of all that the driver keeps, whoever it was before.
+    /// Makes `owner` the owner of everything that the driver stores, replacing any previous owner.
     async fn own(&self, owner: &Owner) -> Result<(), DriverError>;
 
-    /// The pools of disks that the host sees, by the names that it has for them.
+    /// Lists the pools that are mounted on the host, by their local names.
     async fn pools(&self) -> Result<BTreeMap<Name, PoolId>, DriverError>;
 
-    /// How full the file systems are on which disks lie, as far as that is known.
+    /// Returns the size and free space of the file systems that hold disks, where known.
     async fn space(&self) -> Result<Space, DriverError> {
         Ok(Space::default())
     }
@@ -115,12 +112,11 @@ pub trait Driver: Send + Sync + 'static {
         Err(DriverError::new(ErrorKind::Permanent, format!("the driver has no pool {pool}")))
     }
 
-    /// Names instances that changed without being told to. A wake-up and no truth: whoever lags or
-    /// misses some observes all.
+    /// Subscribes to the ids of instances that changed on their own. These are only hints: a subscriber that lags must
+    /// call `observe_all`.
     fn changes(&self) -> broadcast::Receiver<VmId>;
 
-    /// What the guest wrote to its serial console, from byte `offset` of the log on, at most
-    /// `bytes_max`; and the offset after it.
+    /// Reads at most `bytes_max` bytes of the serial console's log from `offset`. Returns them and the next offset.
     async fn console_log(
         &self,
         vm: VmId,
@@ -128,26 +124,26 @@ pub trait Driver: Send + Sync + 'static {
         bytes_max: usize,
     ) -> Result<(Vec<u8>, u64), DriverError>;
 
-    /// What a running guest uses.
+    /// Returns a running guest's resource usage.
     async fn usage(&self, vm: VmId) -> Result<Usage, DriverError>;
 
-    /// The CPUs that the host can give its guests; nothing when that is not known.
+    /// Lists the CPU models that the host can offer to guests; empty if unknown.
     async fn cpus(&self) -> Result<Cpus, DriverError> {
         Ok(Cpus::default())
     }
 
-    /// Where a running guest is reached: what its agent says, else what the host's DHCP server has given it.
+    /// Returns a running guest's IP addresses, from its agent or else from the host's DHCP leases.
     async fn addresses(&self, _vm: VmId) -> Result<Vec<IpAddr>, DriverError> {
         Ok(Vec::new())
     }
 
-    /// The domains that are not ours, at most [`FOREIGN_MAX`]. They are never touched.
+    /// Lists foreign domains, at most [`FOREIGN_MAX`]. The driver never changes them.
     async fn foreign(&self) -> Result<Vec<Foreign>, DriverError> {
         Ok(Vec::new())
     }
 
-    /// One of them, by its name or id there, as it could become a VM. [`Driver::prepare`] takes it over, if the order's disks
-    /// are to be taken over: its guest goes on as it is. Until that is done, no call of ours touches it.
+    /// Describes the VM that a foreign domain, given by name or id, would become. [`Driver::prepare`] adopts it if the
+    /// `Order` says so, without interrupting the guest. Until then no call changes the domain.
     async fn adoptable(&self, _domain: &str) -> Result<Adoptable, DriverError> {
         let message = "the driver of this host cannot adopt VMs; use `novacron vm import`";
         Err(DriverError::new(ErrorKind::Permanent, message))
@@ -163,12 +159,12 @@ pub trait Driver: Send + Sync + 'static {
         Err(lacking(Capability::Pause))
     }
 
-    /// Connects people to guests, if this driver can.
+    /// Gives access to serial consoles, if this driver can.
     fn console(&self) -> Result<&dyn Console, DriverError> {
         Err(lacking(Capability::Console))
     }
 
-    /// Changes disks and cards of instances, if this driver can.
+    /// Changes the disks and NICs of instances, if this driver can.
     fn reconfiguring(&self) -> Result<&dyn Reconfigure, DriverError> {
         Err(lacking(Capability::Disks))
     }
@@ -178,12 +174,12 @@ pub trait Driver: Send + Sync + 'static {
         Err(lacking(Capability::Screen))
     }
 
-    /// What can be rented, if its host is a zone of a provider.
+    /// Gives access to offers and prices, if the host is a provider's zone.
     fn market(&self) -> Option<&dyn Market> {
         None
     }
 
-    /// What it cannot do of all that.
+    /// Lists the capabilities that the driver lacks.
     async fn lacks(&self) -> Result<BTreeSet<Capability>, DriverError> {
         let lacks = |capability: &Capability| match capability {
             Capability::Migrate => self.migration().is_err(),
@@ -191,9 +187,9 @@ pub trait Driver: Send + Sync + 'static {
             Capability::Console => self.console().is_err(),
             Capability::Disks => self.reconfiguring().is_err(),
             Capability::Screen => self.screen().is_err(),
-            // What these need is on a host or not, whatever its driver.
+            // These depend on the host's software, not on the driver.
             Capability::Uefi | Capability::Tpm => false,
-            // Who cannot says so when it is asked for one.
+            // A driver that cannot adopt refuses in `adoptable`.
             Capability::Adopt => false,
         };
         Ok(Capability::ALL.into_iter().filter(lacks).collect())

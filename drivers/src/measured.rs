@@ -1,4 +1,4 @@
-//! A driver whose calls are counted, timed and traced. It changes nothing else.
+//! Metrics and traces for driver calls.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -28,14 +28,14 @@ use crate::{
     metrics,
 };
 
-/// See the module.
+/// Wraps a driver to count, time and trace its calls, without changing their behaviour.
 pub struct Measured {
     kind: &'static str,
     driver: Arc<dyn Driver>,
 }
 
 impl Measured {
-    /// Counts the calls of `driver`, which is of this kind.
+    /// Wraps `driver`. `kind` is its label in metrics and spans.
     #[must_use]
     pub fn new(kind: &'static str, driver: Arc<dyn Driver>) -> Measured {
         Measured { kind, driver }
@@ -53,7 +53,7 @@ impl Measured {
         answer
     }
 
-    /// A call that does something: it shows in the trace of what it is done for.
+    /// Like `call`, for calls that change something. Also adds a span to the current trace.
     async fn act<T>(
         &self,
         name: &'static str,
@@ -62,7 +62,7 @@ impl Measured {
         let span = trace::current().and_then(|place| Span::below(place, format!("driver.{name}")));
         let Some(mut span) = span else { return self.call(name, call).await };
         span.say("novacron.driver", self.kind);
-        // What the driver asks of a cloud is a part of it.
+        // The driver's requests to a cloud become child spans.
         let answer = trace::within(span.place(), self.call(name, call)).await;
         if let Err(error) = &answer {
             span.fail(error.to_string());
@@ -71,7 +71,7 @@ impl Measured {
     }
 }
 
-/// A call that is counted when it ends, also when nobody waits for it any more.
+/// Records a call's metrics when dropped, so that cancelled calls are counted too.
 struct UnderWay {
     driver: &'static str,
     name: &'static str,

@@ -1,4 +1,4 @@
-//! What is measured of drivers, whichever they are.
+//! Metrics common to all drivers.
 
 use telemetry::{Counter, Described, Histogram, Label, SECONDS};
 
@@ -24,5 +24,5 @@ pub(crate) static CALL_SECONDS: Histogram<2> = Histogram::new(
     SECONDS,
 );
 
-/// Everything that is measured of drivers.
+/// Descriptions of all driver metrics.
 pub static INVENTORY: &[Described] = &[CALLS.described(), CALL_SECONDS.described()];

@@ -1,4 +1,4 @@
-//! Moving an instance from one host to another of the same kind, with its guest if that executes.
+//! Migration of an instance, running or stopped, between hosts of the same kind.
 
 use async_trait::async_trait;
 use domain::{
@@ -10,47 +10,48 @@ use domain::{
 
 use crate::{DriverError, Order};
 
-/// What a driver can do that moves instances.
+/// The capability to migrate instances.
 ///
-/// A guest that has come stands still, and observes as [`domain::instance::Observed::Arrived`], until
-/// [`crate::Driver::resume`] lets it go on. Neither side lets it execute by itself, whatever answer
-/// was lost on the way.
+/// A migrated guest stays paused, and is observed as [`domain::instance::Observed::Arrived`], until
+/// [`crate::Driver::resume`] is called. Neither host runs it on its own initiative, whichever response is lost.
 #[async_trait]
 pub trait Migration: Send + Sync {
-    /// Makes ready for a guest that is to come: everything the order says, but no guest.
+    /// Prepares the target for an incoming guest: creates everything in `order` except the guest.
     async fn receive(&self, order: &Order) -> Result<Landing, DriverError>;
 
-    /// Sends the guest, or of an instance at rest its disks by a guest that never executes; of that nothing
-    /// is observed here but that the instance is at rest. Returns when it has left or cannot be sent. A sending that is
-    /// under way already is waited for. Where it succeeds the instance observes as
-    /// [`domain::instance::Ended::Migrated`]: the guest has not executed here since the copy was
-    /// whole. A guest that has come and was not resumed since cannot be sent.
+    /// Migrates the guest, and returns when it has left or the migration has failed. Joins a migration that is already
+    /// running. A stopped instance's disks are sent by a guest that never executes, and the instance is observed as
+    /// stopped meanwhile.
+    ///
+    /// After success the instance is observed as [`domain::instance::Ended::Migrated`], which guarantees that the guest
+    /// has not executed here since the copy was complete. A guest that has arrived must be resumed before it can be
+    /// sent again.
     async fn send(&self, departure: &Departure) -> Result<(), DriverError>;
 
-    /// Ends a sending. When it returns nothing is being sent, and no [`Migration::send`] under a
-    /// lower fence will be.
+    /// Aborts an outgoing migration. When it returns, nothing is being sent, and no [`Migration::send`] can start under
+    /// a lower fence.
     async fn abort(&self, vm: VmId, fence: Fence) -> Result<(), DriverError>;
 
-    /// How far a sending is; none when none is under way.
+    /// Returns the progress of an outgoing migration; `None` if none is running.
     async fn progress(&self, vm: VmId) -> Result<Option<Progress>, DriverError>;
 
-    /// Whether the guest's agent answers; none when the guest has no agent that listens.
+    /// Whether the guest's agent responds; `None` if no agent is connected.
     async fn answers(&self, vm: VmId) -> Result<Option<bool>, DriverError>;
 }
 
-/// A guest that is to be sent.
+/// Parameters of an outgoing migration.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Departure {
     /// The VM.
     pub vm: VmId,
-    /// The fence under which this is ordered.
+    /// The fence of this call.
     pub fence: Fence,
-    /// Where to.
+    /// The target, as returned by [`Migration::receive`].
     pub landing: Landing,
-    /// How.
+    /// Limits on bandwidth, downtime and rounds.
     pub policy: CopyPolicy,
-    /// Whether the instance is at rest. One that is not as was thought is not sent.
+    /// Whether the instance is expected to be stopped. The call fails if its state differs.
     pub at_rest: bool,
-    /// Whether its disks lie in a pool, which the target sees too: they are not copied.
+    /// Whether the disks are in a pool that the target shares, and so are not copied.
     pub pooled: bool,
 }

@@ -13,47 +13,47 @@ use domain::{
 
 use crate::{DriverError, Ownership};
 
-/// What is there of an instance.
+/// The observed state of an instance.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Observation {
-    /// The VM whose instance it is.
+    /// The instance's VM.
     pub vm: VmId,
     /// The highest fence seen for it.
     pub fence: Fence,
-    /// What is there.
+    /// Whether the instance exists, and its guest's state.
     pub observed: Observed,
     /// The generation of the spec it was started with, while that is known.
     pub generation: Option<u32>,
-    /// Reboots it has had on request.
+    /// The number of requested reboots.
     pub reboots: u32,
-    /// Starts it has had.
+    /// The number of starts.
     pub starts: u32,
-    /// How many of the changes of its disks and cards are done.
+    /// The number of completed changes to disks and NICs.
     pub changes: u32,
-    /// The newest layer that began with the guest's file systems frozen.
+    /// The newest snapshot layer that was created with the guest's file systems frozen.
     pub frozen: Layer,
-    /// Why a paused guest stands still, if nobody has paused it.
+    /// Why the guest is paused, if no call paused it.
     pub halted: Option<Halt>,
 }
 
-/// Why a guest stands still that nobody has paused. To resume it helps only when the cause is gone.
+/// Why the hypervisor paused a guest on its own. Resuming helps only after the cause is fixed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Halt {
-    /// There is no space left for what it writes to a disk.
+    /// A disk's file system is full.
     NoSpace,
-    /// A disk of its cannot be read or written.
+    /// A disk cannot be read or written.
     DiskError,
-    /// Its watchdog has halted it.
+    /// The guest's watchdog fired.
     Watchdog,
-    /// It has crashed, and was kept in memory.
+    /// The guest crashed and was kept in memory.
     Crashed,
 }
 
 impl Halt {
-    /// Every one.
+    /// All variants.
     pub const ALL: [Halt; 4] = [Halt::NoSpace, Halt::DiskError, Halt::Watchdog, Halt::Crashed];
 
-    /// The name in messages between programs.
+    /// The name in the driver protocol.
     #[must_use]
     pub const fn as_str(self) -> &'static str {
         match self {
@@ -77,23 +77,23 @@ impl std::fmt::Display for Halt {
 }
 
 impl Observation {
-    /// Why the guest stands still though nobody has paused it, for people.
+    /// A message for users if the hypervisor paused the guest on its own.
     #[must_use]
     pub fn standstill(&self) -> Option<String> {
         self.halted.map(|halt| format!("the guest is paused: {halt}"))
     }
 }
 
-/// What there is of all instances of a host.
+/// Observations of all instances on a host.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Overview {
-    /// Those that could be looked at.
+    /// The instances that could be observed.
     pub instances: Vec<Observation>,
-    /// Those that could not, and why. Nothing is known of them: their guests may execute.
+    /// The instances that could not be observed, with the error. Their guests may be running.
     pub unseen: BTreeMap<VmId, DriverError>,
 }
 
-/// What a guest has used since it was started.
+/// A guest's resource usage since its start.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Usage {
     /// Time of all CPUs, nanoseconds.
@@ -104,44 +104,43 @@ pub struct Usage {
     pub disk_read_bytes: u64,
     /// Written to its disks, bytes.
     pub disk_written_bytes: u64,
-    /// Received over its network cards, bytes.
+    /// Received on all NICs, bytes.
     pub network_received_bytes: u64,
-    /// Sent over its network cards, bytes.
+    /// Sent on all NICs, bytes.
     pub network_sent_bytes: u64,
 }
 
-/// A domain that is not ours.
+/// A domain that the cluster did not create.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Foreign {
     /// Its name on the hypervisor.
     pub name: String,
-    /// Its id there.
+    /// Its id on the hypervisor.
     pub uuid: String,
     /// Whether it runs.
     pub running: bool,
-    /// The type of its machine, if that is a provider's.
+    /// The machine type, if it is a provider's machine.
     pub machine: String,
-    /// The other cluster whose it is, if its tags name one.
+    /// The other cluster that owns it, if its tags name one.
     pub cluster: Option<ClusterId>,
 }
 
-/// Most domains that are not ours that a driver names.
+/// Most foreign domains that a driver lists.
 pub const FOREIGN_MAX: usize = 1_000;
 
-/// What a host is and has.
+/// A host's kind, capacity and identity.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Inventory {
     /// The driver's kind: `libvirt`, `simulator`.
     pub kind: Name,
-    /// What the machine has; CPUs times its overcommit.
+    /// The machine's capacity. CPUs are multiplied by the overcommit ratio.
     pub capacity: Capacity,
-    /// The present boot of what runs instances. A newer one proves that older instances ended.
+    /// The host's current boot. A newer boot proves that the guests of earlier ones have ended.
     pub boot: BootId,
-    /// Domains that are not ours.
+    /// The number of foreign domains.
     pub foreign: u32,
-    /// The socket of the guard that the driver asks before a guest executes, if that is a process of its
-    /// own.
+    /// The socket of the guard that the driver asks before a guest executes, if the guard is a separate process.
     pub guard: Option<PathBuf>,
-    /// Whose the disks on it are.
+    /// The owner of the host's disks.
     pub ownership: Ownership,
 }

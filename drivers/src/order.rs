@@ -1,4 +1,4 @@
-//! The order to make or start an instance.
+//! The input for creating or starting an instance.
 
 use std::{
     collections::BTreeMap,
@@ -18,58 +18,57 @@ use domain::{
 
 use crate::{DriverError, ErrorKind};
 
-/// All that is needed to make or start an instance.
+/// Everything that a driver needs to create or start an instance.
 #[derive(Clone, Debug)]
 pub struct Order {
-    /// The VM; its instance on the host goes by this id, and there is one at most.
+    /// The VM's id, which also identifies its instance. A host has at most one instance of a VM.
     pub vm: VmId,
-    /// The fence under which this is ordered.
+    /// The fence of this call.
     pub fence: Fence,
-    /// The fence of the host's lease under which this was decided. A call that was under way for longer
-    /// than the lease starts nothing.
+    /// The fence of the host's lease under which the call was decided. A call that outlasts the lease starts nothing.
     pub lease: Fence,
-    /// The VM's project, for people who look at the hypervisor.
+    /// The VM's project, shown to admins on the hypervisor.
     pub project: Name,
-    /// Whether the project is isolated: then `nat` means a network of its own, from the guest's next start on.
+    /// Whether the project is isolated. If so, `nat` means the project's own network from the guest's next start.
     pub isolated: bool,
-    /// The VM's name, for the same.
+    /// The VM's name, shown to admins on the hypervisor.
     pub name: Name,
-    /// What it is to be like.
+    /// The desired configuration.
     pub spec: Arc<VmSpec>,
     /// The generation of `spec`.
     pub generation: u32,
-    /// Reboots the guest has had, when it comes from elsewhere.
+    /// The number of reboots so far, for a guest that comes from another host.
     pub reboots: u32,
-    /// What it boots from.
+    /// The image to boot from.
     pub image: Arc<Image>,
-    /// The pool in which its disks lie, if they lie in one.
+    /// The pool that holds the disks, if any.
     pub pool: Option<PoolId>,
-    /// Whether they were made where they are to lie, and written to: they are not made again.
+    /// Whether the disks were already created at their location and written to. If so, they are never recreated.
     pub disks_made: bool,
-    /// What is wanted of its disks beside the spec.
+    /// The desired state of the disks beyond the spec, such as snapshots and volumes.
     pub disks: Disks,
-    /// The hardware addresses of its cards, in their order.
+    /// The NICs' MAC addresses, in the order of the spec.
     pub macs: Vec<Mac>,
-    /// Whether it gets a seed for cloud-init however little that says.
+    /// Whether the VM gets a cloud-init seed even without user data or network config.
     pub seeded: bool,
-    /// The machine that is rented for it, if it is.
+    /// The rented machine, if the VM runs at a provider.
     pub rental: Option<Arc<Rental>>,
-    /// Where the image's files lie on this machine. They are read and never written.
+    /// Local paths of the image's files, which are read-only.
     pub files: BTreeMap<Digest, PathBuf>,
 }
 
 impl Order {
-    /// The hardware address of a card. A node that is older than the addresses of the log tells none.
+    /// The MAC address of a NIC. Derived from the VM's id if the node is too old to send addresses.
     #[must_use]
     pub fn mac(&self, card: u8) -> Mac {
         let given = self.macs.get(usize::from(card)).copied();
         given.unwrap_or_else(|| Mac::of_old(self.vm, card))
     }
 
-    /// The image's file that is one of these parts, if it has one.
+    /// Finds the image's file for one of these parts, if it has one.
     ///
     /// # Errors
-    /// When the file is not on this machine.
+    /// If the file is missing on this host.
     pub fn file(&self, wanted: &[Part]) -> Result<Option<(&Path, Part)>, DriverError> {
         let Some(file) = self.image.files.iter().find(|file| wanted.contains(&file.part)) else {
             return Ok(None);

@@ -1,5 +1,5 @@
-//! Whose a host's disks are. The directory in which they lie belongs to one host of one cluster and says so, so
-//! that nobody else takes them for what is left of its own.
+//! Ownership of a host's disks, and orphaned disks. The driver's directory names the cluster and host that own it, so
+//! that another host does not mistake the disks for its own leftovers.
 
 use std::{
     fs::File,
@@ -21,21 +21,21 @@ pub struct Owner {
     pub host: HostId,
 }
 
-/// What a driver's directory says of its owner.
+/// The owner that a driver's directory names.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Ownership {
-    /// There is no directory: all that is on the host ends with its driver.
+    /// The driver has no directory: all its state ends with its process.
     Nothing,
-    /// Nobody has marked it: it is new, not mounted, or was used by an older program alone.
+    /// The directory has no `owner.json`. It is new, not mounted, or was used only by an older release.
     Unmarked,
-    /// It is this host's.
+    /// The directory belongs to this owner.
     Marked(Owner),
 }
 
-/// Reads the mark of a directory.
+/// Reads the owner of a directory.
 ///
 /// # Errors
-/// When it cannot be read, or says nothing.
+/// If `owner.json` cannot be read or parsed. A missing file is no error.
 pub fn read(directory: &Path) -> Result<Ownership> {
     let path = directory.join(MARK);
     match std::fs::read(&path) {
@@ -48,10 +48,10 @@ pub fn read(directory: &Path) -> Result<Ownership> {
     }
 }
 
-/// Marks a directory, whoever owned it before. After a crash it has the old mark or the new one.
+/// Replaces the owner of a directory atomically: after a crash it has the old owner or the new one.
 ///
 /// # Errors
-/// When it cannot be written.
+/// If `owner.json` cannot be written.
 pub fn write(directory: &Path, owner: &Owner) -> Result<()> {
     let path = directory.join(MARK);
     let temporary = path.with_extension("tmp");
@@ -62,16 +62,16 @@ pub fn write(directory: &Path, owner: &Owner) -> Result<()> {
     File::open(directory)?.sync_all()
 }
 
-/// A VM's instance that is to go, while its disks are kept for people.
+/// An instance to remove while its disks are kept as orphaned disks.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Aside {
     /// The VM.
     pub vm: VmId,
-    /// Its project and its name; empty when the cluster does not know it.
+    /// The VM's project; empty if the cluster does not know the VM.
     pub project: String,
-    /// See `project`.
+    /// The VM's name; empty if the cluster does not know the VM.
     pub name: String,
-    /// Why it goes, for people.
+    /// The reason for the removal, shown to users.
     pub why: String,
 }
 
@@ -79,37 +79,37 @@ pub struct Aside {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Orphan {
-    /// What it is deleted by. It is the VM's own id where its instance lies as it was.
+    /// The id to delete the disks by. It is the VM's id if the instance has not been removed.
     pub id: String,
-    /// The VM whose they were.
+    /// The id of the VM that they belonged to.
     pub vm: String,
-    /// Its project, where that is known.
+    /// The VM's project; empty if unknown.
     pub project: String,
-    /// Its name, where that is known.
+    /// The VM's name; empty if unknown.
     pub name: String,
-    /// What they take of the host's disk.
+    /// Space used on the host's disk.
     pub size_bytes: u64,
-    /// When they were set aside, Unix milliseconds; 0 when they lie as they were.
+    /// When they were orphaned, Unix milliseconds. 0: the instance has not been removed.
     pub since_wall_ms: u64,
-    /// Why they are here.
+    /// The reason, shown to users.
     pub why: String,
-    /// Whether their guest runs. Nobody has ended it, since it may be wanted.
+    /// Whether the guest is running. It is not ended automatically, because it may still be needed.
     pub running: bool,
 }
 
-/// Most orphans that a driver names.
+/// Most orphans that a driver lists.
 pub const ORPHANS_MAX: usize = 1_000;
 
-/// Why there are disks that nobody has set aside.
+/// The reason given for an unplaced instance that has not been removed.
 pub const NOT_PLACED: &str = "its VM is not placed on this host";
 
-/// The id of disks that were set aside under a fence; a VM may leave several.
+/// The id of disks that were orphaned under a fence. One VM may leave several.
 #[must_use]
 pub fn orphan_id(vm: VmId, fence: domain::Fence) -> String {
     format!("{vm}.{}", fence.as_u64())
 }
 
-/// Whether it could be the id of disks that were set aside: it names nothing else on the disk.
+/// Whether `id` has the format of [`orphan_id`], and so cannot name any other path.
 #[must_use]
 pub fn is_orphan_id(id: &str) -> bool {
     id.split_once('.')
@@ -127,7 +127,7 @@ mod tests {
     }
 
     #[test]
-    fn a_directory_says_whose_it_is() {
+    fn owner_is_written_and_read_back() {
         let directory = tempfile::tempdir().unwrap();
         let directory = directory.path();
         assert_eq!(read(directory).unwrap(), Ownership::Unmarked);
@@ -136,7 +136,7 @@ mod tests {
             write(directory, &owner).unwrap();
             assert_eq!(read(directory).unwrap(), Ownership::Marked(owner));
         }
-        // What a newer program adds is left alone.
+        // Fields from a newer release are ignored.
         let text = std::fs::read_to_string(directory.join(MARK)).unwrap();
         std::fs::write(directory.join(MARK), text.replacen('{', "{\"more\":1,", 1)).unwrap();
         assert!(matches!(read(directory).unwrap(), Ownership::Marked(_)));
@@ -145,7 +145,7 @@ mod tests {
     }
 
     #[test]
-    fn only_ids_of_orphans_are_taken_for_one() {
+    fn malformed_orphan_ids_are_refused() {
         let vm: VmId = id(7);
         assert!(is_orphan_id(&orphan_id(vm, domain::Fence::new(1, 2))));
         for other in [vm.to_string(), "..".into(), format!("{vm}./etc"), format!("../{vm}.1")] {

@@ -1,5 +1,5 @@
-//! Pools: directories that several hosts see. What makes a directory one is a file with the pool's identity,
-//! which is made once and on purpose: a file system that is not mounted is never taken for its pool.
+//! Pools: directories that several hosts share. A pool has a file with its id, which is created once and only on
+//! request, so that an empty mount point is never mistaken for the pool.
 
 use std::{
     io::{Error, ErrorKind, Result, Write},
@@ -11,17 +11,17 @@ use newtype_uuid::GenericUuid;
 
 const MARK: &str = "novacron-pool";
 
-/// Makes a directory a pool; one that is one already stays the same.
+/// Makes a directory a pool and returns its id. An existing pool keeps its id.
 ///
 /// # Errors
-/// When the directory cannot be written.
+/// If the directory cannot be written.
 pub fn make(directory: &Path) -> Result<PoolId> {
     let id = PoolId::from_untyped_uuid(uuid::Uuid::now_v7());
     let draft = directory.join(format!("{MARK}.{id}"));
     let mut file = std::fs::File::create_new(&draft)?;
     writeln!(file, "{id}")?;
     file.sync_all()?;
-    // Of two who make it at one time the first one wins.
+    // If two processes race, the first link wins.
     let made = std::fs::hard_link(&draft, directory.join(MARK));
     std::fs::remove_file(&draft)?;
     match made {
@@ -30,23 +30,23 @@ pub fn make(directory: &Path) -> Result<PoolId> {
     }
 }
 
-/// The identity of the pool that a directory is.
+/// Reads the id of the pool in a directory.
 ///
 /// # Errors
-/// [`ErrorKind::NotFound`] when it is none, as when it is not mounted.
+/// [`ErrorKind::NotFound`] if the directory is not a pool, for example because it is not mounted.
 pub fn identity(directory: &Path) -> Result<PoolId> {
     let text = std::fs::read_to_string(directory.join(MARK))?;
     let damaged = |_| Error::new(ErrorKind::InvalidData, format!("its file {MARK} is damaged"));
     text.trim().parse().map_err(damaged)
 }
 
-/// Where a copy of a VM's disks lies in a pool.
+/// The directory in a pool for one copy of a VM's disks.
 #[must_use]
 pub fn directory_of(pool: &Path, vm: VmId, copy: u64) -> PathBuf {
     pool.join("vms").join(numbered(&vm.to_string(), copy))
 }
 
-/// Where a copy of a volume's files lies in a pool, or in the directory of a host.
+/// The directory for one copy of a volume, in a pool or in a host's directory.
 #[must_use]
 pub fn directory_of_volume(place: &Path, volume: VolumeId, copy: u64) -> PathBuf {
     place.join("volumes").join(numbered(&volume.to_string(), copy))

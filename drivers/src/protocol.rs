@@ -1,5 +1,5 @@
-//! The driver protocol: the same trait on both sides of a Unix socket. A driver that is heavy, or
-//! that may crash, lives in a process of its own and never takes a node with it.
+//! The driver protocol: the `Driver` trait over a Unix socket. A driver that is heavy or may crash runs in its own
+//! process, so that it cannot take the node down.
 
 mod client;
 mod foreign;
@@ -41,7 +41,7 @@ fn status(error: &DriverError) -> Status {
     status
 }
 
-/// A failure that came over the socket. One without a kind came from the way: it may have happened.
+/// Converts a gRPC status. One without a kind is a transport error, so the call may have taken effect.
 fn failure(status: &Status) -> DriverError {
     if status.code() == tonic::Code::Unimplemented {
         let message = "the host's driver does not support this; if it is an older version, restart the node to replace it";
@@ -113,8 +113,7 @@ fn read_disks(order: &pb::Order) -> Result<Disks, DriverError> {
     Ok(disks)
 }
 
-/// What the domain has for it, without what no driver needs: a driver of an earlier version stops at what it does not
-/// know.
+/// Encodes an `Order`. Clears the fields that no driver needs, because an older driver rejects unknown fields.
 fn write_order(order: &Order) -> pb::Order {
     let spec = VmSpec {
         labels: Labels::new(),
@@ -249,7 +248,7 @@ fn read_observation(seen: &pb::Observation) -> Result<Observation, DriverError> 
         starts: seen.starts,
         changes: seen.changes,
         frozen: Layer::from_u64(seen.frozen),
-        // What a newer driver has another word for is a guest that stands still, and no more is known.
+        // An unknown reason from a newer driver is dropped; the guest is still reported as paused.
         halted: Halt::ALL.into_iter().find(|halt| halt.as_str() == seen.halted),
     })
 }
@@ -261,7 +260,7 @@ mod tests {
 
     use super::*;
 
-    /// A driver that was not replaced yet is told of new labels and images too.
+    /// An older driver must still accept VMs with newer labels and images.
     #[test]
     fn an_order_has_nothing_that_only_newer_drivers_read() {
         let name = Name::new("web").unwrap();
@@ -294,7 +293,7 @@ mod tests {
             seeded: false,
             files: Default::default(),
         };
-        // Newer fields are skipped by those who do not know them.
+        // Older drivers skip unknown protobuf fields.
         let write = |order: &Order| pb::Order { machine: None, ..write_order(order) };
         let plain = write(&order(&spec, 0));
         let key = LabelKey::new("app.kubernetes.io/name").unwrap();

@@ -1,8 +1,7 @@
-//! A simulated host: no hypervisor, but the same life, the same fences, latencies, and failures of
-//! every kind on demand. From one seed it behaves the same every time.
+//! A simulated host. It has the lifecycle and fences of a real one, latencies, and injectable failures of every kind.
+//! It is deterministic for a given seed.
 //!
-//! It lives in the memory of its process, or keeps its instances as files: then they outlive the process, as guests
-//! outlive a driver.
+//! Its state is in memory, or in files. With files, instances survive the process, as guests survive a driver.
 
 mod driver;
 mod faults;
@@ -44,37 +43,37 @@ use random::Random;
 use record::{Found, Records};
 use world::{Domain, World};
 
-/// What a simulated host is like.
+/// The configuration of a simulated host.
 #[derive(Clone, Debug)]
 pub struct Options {
-    /// Everything random follows from it.
+    /// The seed for all randomness.
     pub seed: u64,
-    /// What the machine has.
+    /// The host's capacity.
     pub capacity: Capacity,
     /// Least time a call takes, milliseconds.
     pub latency_ms_min: u64,
     /// Most time a call takes, milliseconds.
     pub latency_ms_max: u64,
-    /// How long it takes to send a guest, milliseconds.
+    /// Duration of a migration, milliseconds.
     pub copy_ms: u64,
-    /// The pools that it sees, by name. Disks in them are as good as any.
+    /// The host's pools, by name. Disks in them behave like local ones.
     pub pools: BTreeMap<Name, PoolId>,
     /// Calls that fail, out of a thousand; the kind of failure is random too.
     pub failures_per_mille: u64,
     /// Calls that take seconds, out of a thousand.
     pub slow_per_mille: u64,
-    /// The address at which other hosts' drivers reach this one; none for hosts of this process, and of those that
-    /// `links` lead to.
+    /// The address at which other hosts' drivers reach this one. `None` for hosts that are reached within this process
+    /// or through `links`.
     pub address: Option<String>,
-    /// The way to hosts without an address that are in other processes, when there is one.
+    /// Connects to hosts in other processes that have no address.
     pub links: Option<Arc<dyn Links>>,
-    /// The guard that the driver says it asks, when that is to be a process of its own.
+    /// The socket of an external guard process, which the driver reports in its inventory.
     pub guard: Option<PathBuf>,
-    /// Whether a guest runs on it that is not ours.
+    /// Whether a foreign guest runs on the host.
     pub foreign: bool,
 }
 
-/// How long a call takes that takes seconds, milliseconds.
+/// Latency range of a slow call, milliseconds.
 const SLOW_MS: (u64, u64) = (2_000, 12_000);
 
 impl Default for Options {
@@ -113,14 +112,14 @@ impl Simulator {
         Simulator::with(options, boot, World::default())
     }
 
-    /// A host as its records say.
+    /// Opens a host from its records.
     ///
     /// # Errors
-    /// When they cannot be read.
+    /// If the records cannot be read.
     pub fn open(options: Options, boot: BootId, places: Places) -> io::Result<Simulator> {
         let Found { records, domains, fences, held, orphans } = Records::open(places)?;
         let records = Some(records);
-        // A guard that is a process of its own lets nobody in before it was told of a lease.
+        // An external guard admits no guest before it has received a lease.
         let held = held.or_else(|| options.guard.as_ref().map(|_| Held::default()));
         let mut world = World { domains, fences, held, orphans, records, ..World::default() };
         world.expire();
@@ -128,7 +127,7 @@ impl Simulator {
     }
 
     fn with(options: Options, boot: BootId, world: World) -> Simulator {
-        // Another boot has another one.
+        // The foreign guest's id differs for each boot.
         let foreign = options.foreign.then(|| VmId::from_untyped_uuid(boot.into_untyped_uuid()));
         let world = World { foreign, ..world };
         let random = Mutex::new(Random::new(options.seed));
@@ -140,7 +139,7 @@ impl Simulator {
     /// Receives guests from the drivers of other hosts, until the process ends.
     ///
     /// # Errors
-    /// When no connection can be accepted.
+    /// If accepting a connection fails.
     pub fn receive_guests(
         &self,
         listener: TcpListener,
@@ -148,15 +147,15 @@ impl Simulator {
         link::serve(self.shared.clone(), listener)
     }
 
-    /// Ends the guests whose time is over: what a guard does by itself.
+    /// Ends the guests if the guard's deadline has passed, as a real guard does on its own.
     pub fn look_at_the_time(&self) {
         lock(&self.shared.world).expire();
     }
 
-    /// Whether a guest may begin to execute under this lease.
+    /// Checks that a guest may begin to execute under this lease.
     ///
     /// # Errors
-    /// When the host's guard says no.
+    /// If the host's guard refuses.
     pub fn admits(&self, lease: Fence) -> Result<(), DriverError> {
         let mut world = lock(&self.shared.world);
         world.expire();
@@ -168,7 +167,7 @@ impl Simulator {
         lock(&self.faults)
     }
 
-    /// Something happens to a guest without anybody asking: a crash, a shutdown from inside.
+    /// Changes a guest's state without a call, as a crash or a shutdown from inside does.
     pub fn befall(&self, vm: VmId, observed: Observed) {
         {
             let mut world = lock(&self.shared.world);
@@ -180,7 +179,7 @@ impl Simulator {
         let _ = self.shared.changes.send(vm);
     }
 
-    /// All guests crash at once; the answer is how many there were.
+    /// Crashes all running guests and returns their number.
     pub fn crash_all(&self) -> usize {
         let mut world = lock(&self.shared.world);
         world.expire();
@@ -198,7 +197,7 @@ impl Simulator {
         doomed.len()
     }
 
-    /// Somebody with a shell on the host removes a domain.
+    /// Removes a domain without a call, as an admin with a shell on the host could.
     pub fn vanish(&self, vm: VmId) {
         {
             let mut world = lock(&self.shared.world);
@@ -208,8 +207,8 @@ impl Simulator {
         let _ = self.shared.changes.send(vm);
     }
 
-    /// One call: it takes its time, may fail before or after its effect, and checks the fence. It is carried out
-    /// even when whoever made it has gone, as a hypervisor's are.
+    /// Runs one call: waits for its latency, checks the fence, and may fail before or after the effect. As with a
+    /// hypervisor, the call completes even if the caller has stopped waiting.
     async fn call<T: Send + 'static>(
         &self,
         call: Call,
@@ -228,7 +227,7 @@ impl Simulator {
                 return Err(DriverError::new(kind, format!("injected into {call:?}")));
             }
             let mut world = lock(&shared.world);
-            // First: a disk may take its time with the fence.
+            // Claim before checking the deadline: writing the fence to disk may be slow.
             world.claim(vm, fence)?;
             world.expire();
             let result = effect(&mut world);
@@ -254,8 +253,8 @@ impl Simulator {
         random.between(least, most)
     }
 
-    /// A failure by the configured chance. Permanent kinds are left to [`Faults`]: by chance they
-    /// would end VMs for good and say nothing about the program.
+    /// Draws a random failure. Permanent kinds come only from [`Faults`]: at random they would fail VMs permanently and
+    /// test nothing.
     fn chance(&self) -> Option<ErrorKind> {
         const KINDS: [ErrorKind; 4] =
             [ErrorKind::Transient, ErrorKind::Throttled, ErrorKind::Conflict, ErrorKind::Ambiguous];

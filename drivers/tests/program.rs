@@ -1,5 +1,5 @@
-//! A driver that is a program, in whatever language, does what every driver must: examples/driver.py, or the one that `DRIVER`
-//! names. docs/drivers.md says what else is needed to check one.
+//! Runs the conformance suite against an external driver in any language: examples/driver.py, or the program that
+//! `DRIVER` names. docs/drivers.md describes how to test your own.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test that cannot go on fails")]
 #![allow(clippy::print_stdout, reason = "one that cannot run says so")]
 
@@ -19,13 +19,13 @@ use domain::{Fence, id::VmId};
 use novacron_drivers::{Driver, Order, conformance, protocol::RemoteDriver};
 use tempfile::TempDir;
 
-/// The first time it installs what it needs.
+/// Installs its dependencies on the first run.
 const EXAMPLE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../scripts/driver-example");
 const PATIENCE: Duration = Duration::from_secs(300);
-/// What it exits with where it cannot be installed: `EX_UNAVAILABLE` of sysexits.h.
+/// The example's exit code if it cannot be installed: `EX_UNAVAILABLE` of sysexits.h.
 const UNAVAILABLE: i32 = 69;
 
-/// How a shell in the driver's directory ends the guest of $VM as a crash does, and takes its disks away and back.
+/// Shell commands, run in the driver's directory, that crash the guest of $VM, hide its disks and restore them.
 const CRASH: (&str, &str) = ("CRASH", "kill -KILL $(cat instances/$VM/pid)");
 const MISLAY: (&str, &str) = ("MISLAY", "[ ! -e instances/$VM ] || mv instances/$VM away");
 const RESTORE: (&str, &str) = ("RESTORE", "[ ! -e away ] || mv away instances/$VM");
@@ -42,11 +42,11 @@ struct Program {
 }
 
 impl Program {
-    /// Nothing where it cannot be installed.
+    /// `None` if the driver cannot be installed.
     fn start() -> Option<Program> {
         let state = tempfile::tempdir().unwrap();
         let process = Mutex::new(run(&state)?);
-        // Only now: then it hears of changes from the beginning.
+        // Connect only once the driver listens, so that no change event is missed.
         let driver = RemoteDriver::new(&socket(&state));
         Some(Program { state, process, driver, next: AtomicU64::new(1) })
     }
@@ -128,7 +128,7 @@ async fn a_driver_in_another_language_conforms() {
         return;
     };
     let outcome = conformance::run(&program).await;
-    // No guest outlives a test, also one that fails.
+    // Release all guests, even if the suite failed.
     for seen in program.driver.observe_all().await.unwrap().instances {
         program.driver.release(seen.vm, Fence::new(u16::MAX, 0)).await.unwrap();
     }

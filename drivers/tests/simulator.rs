@@ -83,7 +83,7 @@ async fn moves_guests() {
     conformance::run_migration(&fixture(), &fixture()).await.unwrap();
 }
 
-/// A host that keeps its instances, and receives guests at an address of its own.
+/// A host that stores its instances in files and receives guests over TCP.
 async fn apart(directory: &Path) -> Simulator {
     let places = Places { volatile: directory.join("v"), durable: directory.join("d") };
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
@@ -93,14 +93,14 @@ async fn apart(directory: &Path) -> Simulator {
     driver
 }
 
-/// What a host executed, as far as it was ended, and the fences it saw.
+/// A VM's executions (whether each has ended, and its fence), and the fences that the host saw.
 fn seen(directory: &Path, order: &Order) -> (Vec<(bool, Option<u64>)>, Vec<u64>) {
     let record = records(&directory.join("v")).unwrap().remove(&order.vm).unwrap();
     let over = |it: &Execution| (it.ended_ns.is_some(), it.fence);
     (record.executions.iter().map(over).collect(), record.fences)
 }
 
-/// Instances outlive the process of their driver; guests end with the power, fences outlive that too.
+/// Instances survive a driver restart. A power loss ends guests, but fences survive it.
 #[tokio::test]
 async fn keeps_its_instances() {
     let directory = tempfile::tempdir().unwrap();
@@ -126,7 +126,7 @@ async fn keeps_its_instances() {
     assert_eq!(seen(directory.path(), &order), (ended, vec![5, 6]));
 }
 
-/// A host whose guard holds for a moment, and executes a guest; and when the guard's deadline passes.
+/// Starts a guest under a short lease. Also returns the guard's deadline.
 async fn guarded(directory: &Path) -> (Simulator, Order, Duration) {
     let mut order = order(1, Fence::from_u64(5));
     Arc::make_mut(&mut order.spec).failover = Failover::Rebuild;
@@ -140,13 +140,13 @@ async fn guarded(directory: &Path) -> (Simulator, Order, Duration) {
     (driver, order, deadline(warrant.asked, ttl))
 }
 
-/// When the one guest was not executed any more.
+/// When the guest's first execution ended.
 fn ended_ns(directory: &Path, order: &Order) -> u128 {
     let record = records(&directory.join("v")).unwrap().remove(&order.vm).unwrap();
     u128::from(record.executions[0].ended_ns.unwrap())
 }
 
-/// A host whose guard's deadline passes has executed its guests until then, whether or not it looks.
+/// Guests end exactly at the guard's deadline, even while no driver runs.
 #[tokio::test]
 async fn is_guarded_while_its_driver_is_gone() {
     let directory = tempfile::tempdir().unwrap();
@@ -160,7 +160,7 @@ async fn is_guarded_while_its_driver_is_gone() {
     assert_eq!(ended_ns(directory.path(), &order), until.as_nanos());
 }
 
-/// It is the same when the power fails before anybody has looked.
+/// Guests end at the deadline even if a power loss follows before any driver has noticed.
 #[tokio::test]
 async fn is_guarded_before_its_power_fails() {
     let directory = tempfile::tempdir().unwrap();
@@ -171,7 +171,7 @@ async fn is_guarded_before_its_power_fails() {
     assert_eq!(ended_ns(directory.path(), &order), until.as_nanos());
 }
 
-/// The same suite between two that know of each other only an address.
+/// The migration suite between two hosts that are connected only by TCP.
 #[tokio::test]
 async fn moves_guests_between_processes() {
     let directories = [tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap()];
@@ -183,7 +183,7 @@ async fn moves_guests_between_processes() {
     conformance::run_migration(&from, &to).await.unwrap();
 }
 
-/// What a node is to its simulated hosts, whose guests go to those of other nodes.
+/// Stands in for the node that connects its simulated hosts to those of other nodes.
 #[derive(Debug, Default)]
 struct Node(AtomicU64);
 
@@ -200,7 +200,7 @@ impl Links for Node {
     }
 }
 
-/// The same suite between hosts of two nodes; and who is gone is said to be.
+/// The migration suite between hosts of two nodes. A missing target gives a clear error.
 #[tokio::test]
 async fn moves_guests_between_nodes() {
     let node = Arc::new(Node::default());
@@ -231,7 +231,7 @@ async fn moves_guests_between_nodes() {
 
 /// The same suite through a socket: both sides of the driver protocol.
 #[tokio::test]
-async fn conforms_from_afar() {
+async fn conforms_over_the_driver_protocol() {
     struct Remote {
         near: Arc<Simulator>,
         far: Measured,
@@ -257,14 +257,14 @@ async fn conforms_from_afar() {
     }
     let directory = tempfile::tempdir().unwrap();
     let socket = directory.path().join("driver.sock");
-    // It keeps its disks, and has an owner.
+    // A host with files, so that it has an owner.
     let near = Arc::new(apart(directory.path()).await);
     let (served, at) = (near.clone(), socket.clone());
     let serving = tokio::spawn(async move { protocol::serve(served, &at).await });
     while !socket.exists() {
         tokio::time::sleep(Duration::from_millis(10)).await;
     }
-    // Counting changes nothing.
+    // The metrics wrapper must not change behaviour.
     let far = Measured::new("simulator", Arc::new(RemoteDriver::new(&socket)));
     assert_eq!(far.inventory().await.unwrap(), near.inventory().await.unwrap());
     let lacks = BTreeSet::from([Capability::Console, Capability::Screen]);
@@ -275,7 +275,7 @@ async fn conforms_from_afar() {
     serving.abort();
 }
 
-/// Every kind of failure can be had for every call; only an ambiguous one has had its effect.
+/// Every kind of failure can be injected. Only an ambiguous one takes effect.
 #[tokio::test]
 async fn fails_on_demand() {
     for kind in ErrorKind::ALL {
@@ -292,7 +292,7 @@ async fn fails_on_demand() {
     }
 }
 
-/// One seed, one history; another seed, another.
+/// The same seed gives the same history, and another seed a different one.
 #[tokio::test(start_paused = true)]
 async fn is_deterministic() {
     async fn history(seed: u64) -> Vec<(Result<(), ErrorKind>, Duration)> {

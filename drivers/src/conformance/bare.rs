@@ -1,4 +1,4 @@
-//! An order of which a test changes what it is about.
+//! A minimal `Order` for tests to modify.
 
 use std::sync::Arc;
 

@@ -1,4 +1,4 @@
-//! What every driver must do that changes the disks of instances while they are there.
+//! Conformance cases for drivers that change the disks of existing instances.
 
 use std::sync::Arc;
 
@@ -16,7 +16,7 @@ use newtype_uuid::GenericUuid;
 use super::{Fixture, await_instance, can, fence, ok, refused};
 use crate::{Driver, DriverError, ErrorKind, Order};
 
-/// An order of which more and more is wanted.
+/// An `Order` that the test changes step by step.
 struct Wish<'a> {
     fixture: &'a dyn Fixture,
     order: Order,
@@ -27,7 +27,7 @@ impl Wish<'_> {
         self.fixture.driver().reconfiguring()?.reconfigure(order).await
     }
 
-    /// Wants something else, and asks for it twice, the second time another process.
+    /// Changes the desired disks and applies the change twice, with a driver restart in between.
     async fn change(&mut self, what: &str, change: impl FnOnce(&mut Order)) -> Result<(), String> {
         change(&mut self.order);
         self.order.disks.changes += 1;
@@ -43,14 +43,14 @@ impl Wish<'_> {
         Ok(())
     }
 
-    /// Disks go elsewhere while their VM has them.
+    /// Moves disks that are attached to a VM.
     async fn relocate(&mut self, of: Whose, to: u64) -> Result<(), String> {
         let files = |copy| Files { of, copy, pool: None };
         let from = files(*place(&mut self.order.disks, of).0);
         let (vm, fence) = (Some(self.order.vm), self.order.fence);
         let errand =
             Errand { from: from.clone(), to: files(to), made: true, fence, vm, pivots: false };
-        // Nothing remains to be copied, again and again, until the copy may take their place.
+        // The copy stays in sync, with nothing remaining, until the pivot is allowed.
         for _ in 0..2 {
             self.copied(&errand, |progress| progress.is_some_and(|it| it.remaining_bytes == 0))
                 .await?;
@@ -88,7 +88,7 @@ impl Wish<'_> {
         }
     }
 
-    /// A guest that is still booting does not give a disk back.
+    /// Retries until the change succeeds: a booting guest does not release a disk.
     async fn done(&self) -> Result<(), String> {
         let deadline = tokio::time::Instant::now() + self.fixture.patience();
         loop {
@@ -104,7 +104,7 @@ impl Wish<'_> {
     }
 }
 
-/// Which copy of somebody's disks counts, and which may.
+/// The fields for the current copy of the disks, and for the copy that may have become current.
 fn place(disks: &mut Disks, of: Whose) -> (&mut u64, &mut Option<Files>) {
     match (of, disks.volumes.first_mut()) {
         (Whose::Volume(_), Some(plugged)) => (&mut plugged.copy, &mut plugged.may_count),
@@ -177,7 +177,7 @@ pub(super) async fn changed(fixture: &dyn Fixture) -> Result<(), String> {
     moved(driver, volume).await
 }
 
-/// The files of a volume are copied that no VM has, and then the first ones are removed; each more than once.
+/// Copies an unattached volume and removes the copies. Each call is made twice.
 async fn moved(driver: &dyn Driver, volume: VolumeId) -> Result<(), String> {
     let files = |copy| Files { of: Whose::Volume(volume), copy, pool: None };
     let (from, to, fence) = (files(10), files(11), fence(9));

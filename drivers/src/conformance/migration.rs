@@ -1,4 +1,4 @@
-//! What every driver must do that moves running guests.
+//! Conformance cases for drivers that migrate guests.
 
 use std::{
     sync::atomic::{AtomicBool, Ordering},
@@ -36,13 +36,13 @@ fn migration(fixture: &dyn Fixture) -> Result<&dyn Migration, String> {
     ok(fixture.driver().migration())
 }
 
-/// A running guest at the source, a place for it at the target, and how it is sent there.
+/// Starts a guest on the source and prepares the target. Returns the target's `Order` and the migration's parameters.
 async fn prepared(from: &dyn Fixture, to: &dyn Fixture) -> Result<(Order, Departure), String> {
     let order = from.order(fence(1));
     ok(from.driver().prepare(&order).await)?;
     ok(from.driver().start(&order).await)?;
     await_instance(from, order.vm, |seen| seen == Observed::Running).await?;
-    // Its project may have been isolated since it was started: it comes with the network that it has.
+    // The project may have been isolated since the start. The guest keeps its old network.
     let there = Order { fence: fence(2), isolated: true, ..order };
     let landing = ok(migration(to)?.receive(&there).await)?;
     if ok(migration(to)?.receive(&there).await)? != landing {
@@ -72,7 +72,7 @@ async fn moves(from: &dyn Fixture, to: &dyn Fixture) -> Result<(), String> {
     await_instance(to, vm, |seen| seen == Observed::Arrived).await?;
     ok(to.driver().resume(vm, fence(4), domain::Fence::ZERO).await)?;
     await_instance(to, vm, |seen| seen == Observed::Running).await?;
-    // The source's disks can be made an instance of again, and are one that never ran.
+    // The source stays migrated. Its disks can be prepared again, as an instance that never ran.
     let seen = ok(from.driver().observe(vm).await)?.observed;
     if seen != Observed::Stopped(Ended::Migrated) {
         return Err(format!("the source is {seen:?} afterwards"));
@@ -86,7 +86,7 @@ async fn still(from: &dyn Fixture, to: &dyn Fixture) -> Result<(), String> {
     ok(migration(from)?.send(&departure).await)?;
     await_instance(from, vm, |seen| seen == Observed::Stopped(Ended::Migrated)).await?;
     await_instance(to, vm, |seen| seen == Observed::Arrived).await?;
-    // It goes no further before it was resumed.
+    // It cannot migrate again before it has been resumed.
     let further = Departure { fence: fence(4), ..departure };
     refused(migration(to)?.send(&further).await, ErrorKind::Conflict)?;
     ok(to.driver().resume(vm, fence(4), domain::Fence::ZERO).await)?;
@@ -124,7 +124,7 @@ async fn fenced(from: &dyn Fixture, to: &dyn Fixture) -> Result<(), String> {
 async fn aborted(from: &dyn Fixture, to: &dyn Fixture) -> Result<(), String> {
     let (Order { vm, .. }, departure) = prepared(from, to).await?;
     let source = migration(from)?;
-    // As slow as can be, so that the abort finds it under way.
+    // The lowest bandwidth, so that the migration is still running at the abort.
     let policy = CopyPolicy { bandwidth_mib_s: 1, ..departure.policy };
     let departure = Departure { policy, ..departure };
     let over = AtomicBool::new(false);
@@ -149,7 +149,7 @@ async fn aborted(from: &dyn Fixture, to: &dyn Fixture) -> Result<(), String> {
             await_instance(from, vm, |seen| seen == Observed::Running).await?;
             await_instance(to, vm, |seen| seen == Observed::Ready).await?;
         }
-        // It was too late.
+        // The abort came too late.
         Ok(()) => {
             await_instance(from, vm, |seen| seen == Observed::Stopped(Ended::Migrated)).await?;
             await_instance(to, vm, |seen| seen == Observed::Arrived).await?;

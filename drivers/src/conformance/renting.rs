@@ -1,4 +1,4 @@
-//! What every driver must do that rents machines.
+//! Conformance cases for drivers that rent machines.
 
 use std::{collections::BTreeSet, time::Duration};
 
@@ -9,20 +9,20 @@ use tokio::time::Instant;
 use super::{Failure, Fixture, Outcome, await_instance, fence, ok, run};
 use crate::{Driver, DriverError, ErrorKind, Foreign, Order};
 
-/// A zone under test, and others who rent machines in the same account.
+/// A zone under test, and other drivers that use the same account.
 #[async_trait]
 pub trait Renting: Fixture {
-    /// The zone's driver on another node, which knows nothing of what was done before.
+    /// The zone's driver on another node, without any cached state.
     fn another_node(&self) -> Box<dyn Driver>;
     /// Another cluster's driver of the same zone.
     fn another_cluster(&self) -> Box<dyn Driver>;
-    /// An order for a machine that the cloud refuses, or fails to make.
+    /// An `Order` for a machine that the cloud refuses or fails to create.
     fn impossible(&self) -> Order;
-    /// The machines that cost money, whoever has rented them, as the cloud names them.
+    /// The cloud's names of all billed machines, whichever cluster rented them.
     async fn billed(&self) -> Result<BTreeSet<String>, DriverError>;
 }
 
-/// Runs every case of [`run`] and those of renting, one after the other, beside a machine of another cluster.
+/// Runs every case of [`run`] and the renting cases, and checks that another cluster's machine is not touched.
 ///
 /// # Errors
 /// The first case that fails.
@@ -50,21 +50,21 @@ pub async fn run_renting(fixture: &dyn Renting) -> Result<(), Failure> {
     ok(neighbour.release(its.vm, its.fence).await).map_err(beside)
 }
 
-/// Runs the case of renting that spot machines must pass too. The others stop guests, which a spot machine need not outlive.
+/// Runs the one renting case that applies to spot machines. The others stop guests, which may destroy a spot machine.
 ///
 /// # Errors
-/// That it fails.
+/// If the case fails.
 pub async fn run_renting_spot(fixture: &dyn Renting) -> Result<(), Failure> {
     let case = "two nodes die amid requests for a spot machine";
     rented_once(fixture, 2).await.map_err(|problem| Failure { case, problem })
 }
 
-/// What is there while the driver has no machine: as it says, and as the cloud does.
+/// The foreign machines according to the driver, and the billed machines according to the cloud.
 async fn others(fixture: &dyn Renting) -> Result<(Vec<Foreign>, BTreeSet<String>), String> {
     Ok((ok(fixture.driver().foreign().await)?, ok(fixture.billed().await)?))
 }
 
-/// Has a machine rented, and asks again while that may help.
+/// Rents a machine, and retries transient errors.
 async fn insist(driver: &dyn Driver, order: &Order, patience: Duration) -> Result<(), DriverError> {
     use ErrorKind::{Ambiguous, Conflict, Throttled, Transient};
     let deadline = Instant::now() + patience;
@@ -78,11 +78,11 @@ async fn insist(driver: &dyn Driver, order: &Order, patience: Duration) -> Resul
     }
 }
 
-/// Waits until so many machines cost money.
+/// Waits until exactly `count` machines are billed.
 async fn await_billed(fixture: &dyn Renting, count: usize) -> Result<(), String> {
     let deadline = Instant::now() + fixture.patience();
     loop {
-        // A look at everything is what ends a machine that was rented twice.
+        // `observe_all` is the call that deletes duplicate machines.
         ok(fixture.driver().observe_all().await)?;
         let billed = ok(fixture.billed().await)?;
         if billed.len() == count {
@@ -95,7 +95,7 @@ async fn await_billed(fixture: &dyn Renting, count: usize) -> Result<(), String>
     }
 }
 
-/// Other nodes have asked for a VM's machine, and nobody has heard the answers. It has one in the end.
+/// Other nodes have requested a VM's machine, and the responses were lost. Exactly one machine must remain.
 async fn rented_once(fixture: &dyn Renting, requests: u64) -> Result<(), String> {
     let driver = fixture.driver();
     let before = ok(fixture.billed().await)?.len();

@@ -1,4 +1,4 @@
-//! What every driver must do with the disks of its host.
+//! Conformance cases for disk ownership, orphaned disks and missing disks.
 
 use std::{collections::BTreeSet, sync::Arc};
 
@@ -53,7 +53,7 @@ pub(super) async fn owned(fixture: &dyn Fixture) -> Result<(), String> {
     Ok(())
 }
 
-/// The order after the VM was placed there once more.
+/// The `Order` for a second placement of the VM on the same host.
 fn placed_again(order: &Order) -> Order {
     let fence = fence(5);
     let rental = order.rental.as_deref().cloned();
@@ -61,7 +61,7 @@ fn placed_again(order: &Order) -> Order {
     Order { fence, rental, ..order.clone() }
 }
 
-/// What a guest may have written to is kept, and nothing else.
+/// Disks are kept only if a guest may have written to them.
 pub(super) async fn set_aside(fixture: &dyn Fixture) -> Result<(), String> {
     let driver = fixture.driver();
     let none = BTreeSet::new();
@@ -111,7 +111,7 @@ pub(super) async fn set_aside(fixture: &dyn Fixture) -> Result<(), String> {
             let known = (orphan.name.as_str(), orphan.why.as_str(), orphan.running);
             let is_told =
                 known == (again.name.as_str(), "a test", false) && orphan.since_wall_ms > 0;
-            // A machine has its VM's name at most, and runs no more.
+            // An orphaned rented machine has at most its VM's name, and must be stopped.
             let is_known = is_told || (rents && !orphan.running);
             if !is_known {
                 return Err(format!("it is not said what it is: {orphan:?}"));
@@ -145,7 +145,7 @@ pub(super) async fn missing(fixture: &dyn Fixture) -> Result<(), String> {
     ok(driver.start(&order).await)?;
     await_instance(fixture, order.vm, |seen| seen == Observed::Running).await?;
     ok(driver.release(order.vm, order.fence).await)?;
-    // Nothing is known here of disks that the cluster knows were written to.
+    // The cluster knows that the disks were written, but the driver has no record of them.
     let lost = Order { disks_made: true, ..with_disk(fixture) };
     fixture.mislay(lost.vm, true).await;
     refused(driver.prepare(&lost).await, ErrorKind::Permanent)?;

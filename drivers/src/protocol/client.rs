@@ -37,18 +37,18 @@ use crate::{
     PICTURE_BYTES_MAX, Pause, Reconfigure, Screen, Usage,
 };
 
-/// A driver in another process. It is connected to when it is used, and again when it was restarted.
+/// A driver in another process. Connects on first use, and reconnects after the driver restarts.
 pub struct RemoteDriver {
     client: DriverClient<Channel>,
     changes: broadcast::Sender<VmId>,
     listening: tokio::task::JoinHandle<()>,
 }
 
-/// Changes that may wait for a slow listener; it looks over everything when it missed some.
+/// Changes buffered for a slow subscriber. One that misses some observes all instances.
 const CHANGES: usize = 1_024;
 
 impl RemoteDriver {
-    /// A driver that listens on `socket`, now or later.
+    /// Creates a client for `socket`, which need not exist yet.
     #[must_use]
     pub fn new(socket: &Path) -> RemoteDriver {
         let socket = socket.to_owned();
@@ -60,7 +60,7 @@ impl RemoteDriver {
             }
         });
         let channel = Endpoint::from_static("http://driver").connect_with_connector_lazy(connector);
-        // Pictures are the largest answers.
+        // Screenshots are the largest responses.
         let client = DriverClient::new(channel).max_decoding_message_size(2 * PICTURE_BYTES_MAX);
         let (changes, _) = broadcast::channel(CHANGES);
         let listening = tokio::spawn(listen(client.clone(), changes.clone()));
@@ -78,7 +78,7 @@ impl Drop for RemoteDriver {
     }
 }
 
-/// Passes on what the driver says has changed, over its restarts.
+/// Forwards the driver's change events, and reconnects after it restarts.
 async fn listen(mut client: DriverClient<Channel>, changes: broadcast::Sender<VmId>) {
     const PAUSE: Duration = Duration::from_millis(500);
     loop {
@@ -94,7 +94,7 @@ async fn listen(mut client: DriverClient<Channel>, changes: broadcast::Sender<Vm
     }
 }
 
-/// A call, whose failure is told by its kind.
+/// Makes a call, and converts a failure to a `DriverError`.
 macro_rules! call {
     ($self:ident.$method:ident($message:expr)) => {
         $self
@@ -279,7 +279,7 @@ impl Driver for RemoteDriver {
         read_adoptable(call!(self.get_adoptable(request))?)
     }
 
-    // What the driver lacks it refuses itself.
+    // The remote driver refuses unsupported calls itself.
     fn migration(&self) -> Result<&dyn Migration, DriverError> {
         Ok(self)
     }
@@ -302,7 +302,7 @@ impl Driver for RemoteDriver {
 
     async fn lacks(&self) -> Result<BTreeSet<Capability>, DriverError> {
         let lacks = call!(self.get_inventory(pb::InventoryRequest {}))?.lacks;
-        // What a newer driver lacks that this node does not know nobody asks of it.
+        // Ignore capabilities that this node does not know: it never uses them.
         let lacks = |it: &Capability| lacks.iter().any(|lacks| lacks == it.as_str());
         Ok(Capability::ALL.into_iter().filter(lacks).collect())
     }

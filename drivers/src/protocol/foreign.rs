@@ -1,4 +1,4 @@
-//! Domains that could become VMs, as they go over the socket.
+//! Protobuf conversions for adoptable domains.
 
 use domain::{codec, vm::Desired};
 use proto::driver as pb;

@@ -1,4 +1,4 @@
-//! What drivers say of what they keep, whose it is, and how much room there is for more.
+//! Protobuf conversions for owners, orphans, free space and disk copies.
 
 use domain::{
     Fence,
@@ -89,7 +89,7 @@ pub(super) fn read_errand(request: &pb::CopyVolumeRequest) -> Result<Errand, Dri
     })
 }
 
-/// Nothing is being sent when there is none.
+/// `None` is encoded as `sending: false`.
 pub(super) fn write_progress(progress: Option<Progress>) -> pb::Progress {
     progress.map_or_else(pb::Progress::default, |seen| pb::Progress {
         sending: true,

@@ -1,4 +1,4 @@
-//! What an order says of a VM, in fields that a driver in any language reads.
+//! Describes a VM in plain protobuf fields, which a driver in any language can read.
 
 use domain::{
     image::Part,
@@ -9,7 +9,7 @@ use proto::driver as pb;
 use super::path_text;
 use crate::Order;
 
-/// Of the spec each field is named: a new one is for drivers, or it is not.
+/// Destructures the whole spec, so that each new field forces a decision on whether drivers get it.
 pub(super) fn write_machine(order: &Order) -> pb::Machine {
     let VmSpec {
         vcpus,
@@ -69,7 +69,7 @@ pub(super) fn write_machine(order: &Order) -> pb::Machine {
     }
 }
 
-/// The image's file that is one of these parts, if it has one. The path is empty where no call needs it yet.
+/// Finds the image's file for one of these parts. The path is empty if no call has needed the file yet.
 fn file(order: &Order, wanted: &[Part]) -> Option<(String, Part)> {
     let file = order.image.files.iter().find(|file| wanted.contains(&file.part))?;
     let path = order.files.get(&file.sha256);
@@ -131,7 +131,7 @@ mod tests {
     }
 
     #[test]
-    fn a_machine_says_what_the_spec_says() {
+    fn machine_fields_match_the_spec() {
         let name = |text: &str| Name::new(text).unwrap();
         let spec = VmSpec {
             root_disk_mib: 2048,

@@ -25,9 +25,9 @@ use crate::{Aside, Driver, DriverError, Foreign, Migration, Ownership};
 /// Serves `driver` on a Unix socket that only this user may use, until the process ends.
 ///
 /// # Errors
-/// When the socket cannot be made.
+/// If the socket cannot be created.
 pub async fn serve(driver: Arc<dyn Driver>, socket: &Path) -> std::io::Result<()> {
-    // A socket that a dead process left behind; the caller holds the lock that says it is dead.
+    // Remove a stale socket. The caller's lock proves that the previous process is dead.
     let _ = std::fs::remove_file(socket);
     let listener = UnixListener::bind(socket)?;
     std::fs::set_permissions(socket, std::fs::Permissions::from_mode(0o600))?;
@@ -108,7 +108,7 @@ impl Service for Adapter {
         request: Request<pb::ObserveAllRequest>,
     ) -> Result<Response<pb::Observations>, Status> {
         let seen = self.0.observe_all().await.map_err(|error| status(&error))?;
-        // An older node takes what is not in the list for absent.
+        // An older node would treat an unlisted instance as absent.
         if let Some(error) = seen.unseen.values().next()
             && !request.get_ref().knows_unseen
         {
@@ -287,7 +287,7 @@ impl Service for Adapter {
         &self,
         _: Request<pb::ChangesRequest>,
     ) -> Result<Response<Self::ChangesStream>, Status> {
-        // Whoever lags misses some, and observes all anyway.
+        // A subscriber that lags misses changes, but observes all instances anyway.
         let changes = BroadcastStream::new(self.0.changes()).filter_map(|change| async move {
             change.ok().map(|vm| Ok(pb::Change { vm: vm.to_string() }))
         });

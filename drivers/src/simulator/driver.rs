@@ -1,4 +1,4 @@
-//! What a simulated host is asked to do.
+//! The simulator's implementation of the driver traits.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -34,7 +34,7 @@ impl Driver for Simulator {
     async fn inventory(&self) -> Result<Inventory, DriverError> {
         let kind = Name::new("simulator").expect("the literal is a name");
         let capacity = self.options.capacity;
-        // By itself: within the answer the lock would be held while the next field wants it too.
+        // A separate statement: inside the struct literal, the lock would still be held when `ownership` takes it.
         let foreign = u32::from(lock(&self.shared.world).foreign.is_some());
         Ok(Inventory {
             kind,
@@ -87,7 +87,7 @@ impl Driver for Simulator {
             world.has_disks(&order)?;
             world.take_over(&order)?;
             let place = world.domains.entry(order.vm).or_insert_with(|| Domain::fresh(&order));
-            // The disks of a guest that was sent away are as good as new ones.
+            // The disks of a guest that migrated away are reused as new ones.
             if place.state == Observed::Stopped(Ended::Migrated) {
                 place.state = Observed::Ready;
             }
@@ -257,7 +257,7 @@ impl Driver for Simulator {
         if domain.state != Observed::Running {
             return Ok(Usage::default());
         }
-        // A simulated guest is always at work; its time is counted in steps.
+        // A simulated guest is always busy. Its CPU time advances in steps.
         const STEP: Duration = Duration::from_millis(100);
         let steps = self.booted.elapsed().as_millis() / STEP.as_millis();
         let cpu_ns = u64::try_from(steps * STEP.as_nanos()).unwrap_or(u64::MAX);
@@ -270,7 +270,7 @@ impl Driver for Simulator {
         Ok(Cpus { own: "simulated".to_owned(), models: models.into() })
     }
 
-    /// The same wherever it goes, and seldom another guest's.
+    /// Derived from the VM's id, so the address is the same on every host and rarely collides.
     async fn addresses(&self, vm: VmId) -> Result<Vec<IpAddr>, DriverError> {
         let mut world = lock(&self.shared.world);
         let domain = world.domain(vm)?;
@@ -300,7 +300,7 @@ impl Driver for Simulator {
     }
 }
 
-/// Its disks have no content: it does what it is told, and says so.
+/// Simulated disks have no content, so changes are only recorded.
 #[async_trait]
 impl Reconfigure for Simulator {
     async fn reconfigure(&self, order: &Order) -> Result<(), DriverError> {

@@ -1,4 +1,4 @@
-//! A guest on a simulated host that is not ours, until it is adopted.
+//! A foreign guest on a simulated host, and its adoption.
 
 use domain::{
     id::VmId,
@@ -46,7 +46,7 @@ impl Simulator {
 }
 
 impl World {
-    /// Makes the guest ours that an order is to take over, if it is not yet. It goes on as it is.
+    /// Adopts the foreign guest if `order` says so and it is not adopted yet. The guest keeps running.
     pub(super) fn take_over(&mut self, order: &Order) -> Result<(), DriverError> {
         if !order.disks.are_taken_over() || self.domains.contains_key(&order.vm) {
             return Ok(());

@@ -1,5 +1,5 @@
-//! The guard of a simulated host. Its guests are ended when somebody looks after the deadline: nobody
-//! can tell the difference.
+//! The guard of a simulated host. Guests are ended lazily, on the first access after the deadline, which callers cannot
+//! tell from ending them on time.
 
 use std::time::Duration;
 
@@ -18,7 +18,7 @@ use super::{
 };
 use crate::{DriverError, ErrorKind, Guard};
 
-/// Until when guests may execute, and under which lease: under none, when nobody has said so since the host booted.
+/// The lease under which guests may execute, and the deadline. Zero if the guard has received no lease since the boot.
 #[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Held {
     lease: u64,
@@ -26,7 +26,7 @@ pub(super) struct Held {
 }
 
 impl World {
-    /// Ends the guests whose time is over.
+    /// Ends the guests if the deadline has passed.
     pub(super) fn expire(&mut self) {
         let over = self.held.filter(|held| since_boot() >= held.until);
         if let Some(held) = over {
@@ -34,7 +34,7 @@ impl World {
         }
     }
 
-    /// Ends guests, all or those that are not to stay; they executed until then.
+    /// Ends guests as of the time `at`: all of them, or only those that fail over.
     fn end(&mut self, all: bool, at: Duration) {
         let World { domains, records, changes, .. } = self;
         for (vm, domain) in domains {
@@ -109,7 +109,7 @@ impl Guard for Simulator {
     }
 
     async fn dismiss(&self, _: u64) -> Result<(), DriverError> {
-        // It is a part of its driver, and there as long as that is.
+        // The simulated guard is part of its driver, and lives as long.
         let message = "a simulated host keeps its guard";
         Err(DriverError::new(ErrorKind::Permanent, message))
     }

@@ -1,6 +1,6 @@
-//! How a guest comes from one simulated host to another: within this process, or over a connection, on which each
-//! side says one line at a time. First that a guest is about to come, then, when it stands still, the guest. A
-//! connection to a process that may have several hosts begins with the address of the one that is meant.
+//! Transports a guest between simulated hosts, within this process or over a line-based connection. The source first
+//! announces the guest, then pauses and sends it. A connection to a process that may have several hosts begins with the
+//! target's address.
 
 use std::{
     fmt, io,
@@ -28,13 +28,13 @@ use super::{
 };
 use crate::DriverError;
 
-/// Longest time between what one side says and what the other does.
+/// Timeout for connecting and for each response.
 const PATIENCE: Duration = Duration::from_secs(5);
-/// Longest time in which a guest may be copied.
+/// Timeout for copying a guest.
 const COPY: Duration = Duration::from_secs(60);
-/// Longest line: a guest has a console.
+/// Longest line. A guest includes its console log.
 const LINE_BYTES_MAX: u64 = 16 << 20;
-/// What a host says that has done what it was told.
+/// The success response.
 const DONE: &str = "done";
 
 #[derive(Serialize, Deserialize)]
@@ -43,31 +43,31 @@ struct Parcel {
     guest: Domain,
 }
 
-/// What a guest comes on.
+/// A byte stream that carries a migration.
 pub trait Wire: AsyncRead + AsyncWrite + Send + Unpin {}
 impl<T: AsyncRead + AsyncWrite + Send + Unpin> Wire for T {}
 
 type Stream = BufStream<Box<dyn Wire>>;
 
-/// The way to the simulated hosts of other processes.
+/// Connects to simulated hosts in other processes.
 #[async_trait]
 pub trait Links: fmt::Debug + Send + Sync {
-    /// A connection to the process that has a host since this boot, which gives it to [`receive_guest`]; none when
-    /// that is this process.
+    /// Connects to the process that has the host with this boot id, which passes the connection to [`receive_guest`].
+    /// `None` if the host is in this process.
     ///
     /// # Errors
-    /// When nobody is known to have such a host, or who has it cannot be reached.
+    /// If the host is unknown, or its process is unreachable.
     async fn to(&self, boot: BootId) -> io::Result<Option<Box<dyn Wire>>>;
 }
 
-/// The way to another host.
+/// A connection to the target host.
 pub(super) enum Link {
     Within(Arc<Shared>),
     Across(Stream),
 }
 
 impl Link {
-    /// The way to the host at an address, where a guest is about to come.
+    /// Connects to the host at `address` and announces the guest.
     pub(super) async fn open(
         links: Option<&dyn Links>,
         address: &str,
@@ -96,7 +96,7 @@ impl Link {
         Ok(Link::Across(stream))
     }
 
-    /// Hands a guest over that stands still. After an error it may have come all the same, and stands still there.
+    /// Sends a paused guest. After an error it may still have arrived, and then stays paused on the target.
     pub(super) async fn hand_over(&mut self, vm: VmId, guest: Domain) -> Result<(), DriverError> {
         match self {
             Link::Within(there) => there.arrive(vm, guest),
@@ -104,17 +104,17 @@ impl Link {
         }
     }
 
-    /// No guest comes.
+    /// Cancels the announced migration.
     pub(super) fn close(self, vm: VmId) {
         match self {
             Link::Within(there) => there.expect_no_more(vm),
-            // The other side sees that it ends.
+            // The target sees the connection close.
             Link::Across(_) => {}
         }
     }
 }
 
-/// Says something and waits until it is done.
+/// Sends a request and waits for the response.
 async fn ask(stream: &mut Stream, what: &impl Serialize) -> Result<(), DriverError> {
     let line = serde_json::to_string(what).map_err(|error| broken(&error.to_string()))?;
     let asked = async {
@@ -150,16 +150,16 @@ pub(super) async fn serve(here: Arc<Shared>, listener: TcpListener) -> io::Resul
         let (stream, _) = listener.accept().await?;
         let here = here.clone();
         tokio::spawn(async move {
-            // Whoever sends sees that it failed.
+            // The sender sees the failure.
             let _ = receive(&here, BufStream::new(Box::new(stream))).await;
         });
     }
 }
 
-/// Receives a guest for a host of this process, on a connection that another one's [`Links`] have made.
+/// Receives a guest for a host of this process, on a connection from another process's [`Links`].
 ///
 /// # Errors
-/// When it breaks, or what is said makes no sense. Whoever sends sees that it failed.
+/// If the connection breaks or a message is invalid. The sender sees the failure too.
 pub async fn receive_guest(wire: Box<dyn Wire>) -> io::Result<()> {
     let mut stream = BufStream::new(wire);
     let address: String = serde_json::from_str(&hear_soon(&mut stream).await?)?;
@@ -199,12 +199,12 @@ async fn receive(here: &Shared, mut stream: Stream) -> io::Result<()> {
 }
 
 impl Shared {
-    /// A guest is about to come.
+    /// Marks the instance as incoming.
     fn expect(&self, vm: VmId) {
         self.turn(vm, Observed::Ready, Observed::Incoming);
     }
 
-    /// It does not come.
+    /// Undoes `expect`.
     fn expect_no_more(&self, vm: VmId) {
         self.turn(vm, Observed::Incoming, Observed::Ready);
     }
@@ -217,7 +217,7 @@ impl Shared {
         }
     }
 
-    /// A guest has come. It stands still until it is let go on.
+    /// Stores an arrived guest, which stays paused until it is resumed.
     fn arrive(&self, vm: VmId, guest: Domain) -> Result<(), DriverError> {
         let mut world = lock(&self.world);
         world.expire();

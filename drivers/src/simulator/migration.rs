@@ -1,4 +1,4 @@
-//! Guests on their way between simulated hosts.
+//! Migration between simulated hosts.
 
 use std::{
     collections::BTreeMap,
@@ -26,18 +26,18 @@ use super::{
 };
 use crate::{Departure, DriverError, ErrorKind, Migration, Order};
 
-/// What of a host others reach.
+/// The part of a host that other hosts access.
 pub(super) struct Shared {
     pub(super) world: Mutex<World>,
     pub(super) changes: broadcast::Sender<VmId>,
     pub(super) address: String,
 }
 
-/// What the addresses of hosts begin with that have none of their own. The boot follows, by which other processes
-/// find them, and a number, for hosts that say to have booted together.
+/// Prefix of generated host addresses. It is followed by the boot id, by which other processes find the host, and by a
+/// counter for hosts with the same boot id.
 const WITHIN: &str = "simulator:";
 
-/// The boot of the host at an address of that kind.
+/// Extracts the boot id from a generated address.
 pub(super) fn boot_of(address: &str) -> Option<BootId> {
     address.strip_prefix(WITHIN)?.split_once('/')?.0.parse().ok()
 }
@@ -46,7 +46,7 @@ pub(super) fn boot_of(address: &str) -> Option<BootId> {
 pub(super) static HOSTS: Mutex<BTreeMap<String, Weak<Shared>>> = Mutex::new(BTreeMap::new());
 
 impl Shared {
-    /// A host that others reach at this address, or, when it has none, within this process and over [`Links`].
+    /// Creates a host that is reachable at `address`, or without one, within this process and over [`Links`].
     pub(super) fn new(address: Option<String>, boot: BootId, world: World) -> Arc<Shared> {
         static COUNT: AtomicU64 = AtomicU64::new(1);
         let within = || format!("{WITHIN}{boot}/{}", COUNT.fetch_add(1, Ordering::Relaxed));
@@ -72,7 +72,7 @@ impl Drop for Shared {
     }
 }
 
-/// A sending under way. It goes on when who asked for it has gone, as a hypervisor's would.
+/// An outgoing migration. As with a hypervisor, it continues if the caller stops waiting.
 #[derive(Debug)]
 pub(super) struct Sending {
     at_rest: bool,
@@ -82,7 +82,7 @@ pub(super) struct Sending {
 }
 
 impl Sending {
-    /// Whether an instance that is so can be sent.
+    /// Whether an instance in this state can be sent.
     fn carries(&self, observed: Observed) -> bool {
         match observed {
             Observed::Running | Observed::Paused => !self.at_rest,
@@ -137,7 +137,7 @@ async fn travel(from: &Shared, departing: Departing) -> Result<(), DriverError> 
     }
 }
 
-/// What is sent.
+/// Parameters of an outgoing migration.
 struct Departing {
     vm: VmId,
     address: String,
@@ -148,7 +148,7 @@ struct Departing {
 }
 
 impl Shared {
-    /// A guest stands still, to be handed over; the answer is the guest.
+    /// Pauses the guest for the handover and returns a copy of it.
     fn take_leave(&self, vm: VmId, sending: &Sending) -> Result<Domain, DriverError> {
         if sending.aborted.load(Ordering::SeqCst) {
             return Err(broken("the migration was aborted"));
@@ -163,7 +163,8 @@ impl Shared {
         Ok(taken)
     }
 
-    /// It has left, or goes on here: whatever became of it there stands still.
+    /// Ends the handover. After a failure the guest resumes here, which is safe because a copy on the target stays
+    /// paused.
     fn part(&self, vm: VmId, fence: Fence, has_left: bool) {
         let mut world = lock(&self.world);
         world.expire();

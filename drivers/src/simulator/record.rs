@@ -1,6 +1,6 @@
-//! What of a simulated host outlives its driver's process, as guests and disks of a real one do: instances, and
-//! the fences seen, which outlive a loss of power too. When each guest executed, and under which fences calls
-//! were carried out, is written down for those who judge.
+//! State of a simulated host that survives its driver's process: the instances, and the fences, which also survive a
+//! power loss. For the fault tests' checkers, it also records when each guest executed and under which fences calls
+//! ran.
 
 use std::{
     collections::BTreeMap,
@@ -21,34 +21,33 @@ use serde::{Deserialize, Serialize};
 use super::{guard::Held, world::Domain};
 use crate::Orphan;
 
-/// Where it lies.
+/// The directories of a simulated host.
 #[derive(Clone, Debug)]
 pub struct Places {
-    /// The directory of what is gone when the host loses power.
+    /// State that a power loss destroys.
     pub volatile: PathBuf,
-    /// The directory of what is not.
+    /// State that survives a power loss.
     pub durable: PathBuf,
 }
 
-/// A time in which a host executed a guest, nanoseconds since the machine booted.
+/// An interval in which a host executed a guest, in nanoseconds since the machine booted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Execution {
     /// When it began.
     pub begun_ns: u64,
-    /// When it was over; none while it is not.
+    /// When it ended; `None` while the guest executes.
     pub ended_ns: Option<u64>,
-    /// The fence of the call that let it begin; none when nobody did.
+    /// The fence of the call that started it; `None` if no call did.
     pub fence: Option<u64>,
 }
 
-/// All that has become of a VM's instance on one host.
+/// The history of a VM's instance on one host.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Record {
     pub(super) domain: Option<Domain>,
     /// In the order in which they began.
     pub executions: Vec<Execution>,
-    /// The fences under which calls were carried out, and that were known after a start of the driver, in
-    /// this order; the same one again is left out.
+    /// The fences of executed calls and those found after each driver start, in order, without consecutive repeats.
     pub fences: Vec<u64>,
 }
 
@@ -77,14 +76,14 @@ fn nanoseconds(time: Duration) -> u64 {
     u64::try_from(time.as_nanos()).unwrap_or(u64::MAX)
 }
 
-/// The records of a host, as they lie in its volatile place. A guest whose host's guard has let its deadline
-/// pass executes no more, whether or not its driver has looked since.
+/// Reads a host's records from its volatile directory. A guest's execution ends at the guard's deadline, even if the
+/// driver has not noticed yet.
 ///
 /// # Errors
-/// When they cannot be read.
+/// If the records cannot be read.
 pub fn records(volatile: &Path) -> io::Result<BTreeMap<VmId, Record>> {
     let mut all = read_instances(volatile)?;
-    // After the instances: a later deadline only lets them execute for longer.
+    // Read the deadline after the instances: a later deadline can only lengthen executions.
     if let Some(held) = read_held(volatile)?.filter(|held| since_boot() >= held.until) {
         for record in all.values_mut() {
             let ends = record.domain.as_ref().is_some_and(|it| it.failover.goes_elsewhere());
@@ -126,7 +125,7 @@ pub(super) struct Records {
     all: BTreeMap<VmId, Record>,
 }
 
-/// What a host finds when its driver starts.
+/// The state that a driver loads at startup.
 pub(super) struct Found {
     pub(super) records: Records,
     pub(super) domains: BTreeMap<VmId, Domain>,
@@ -167,7 +166,7 @@ impl Records {
                 domain.stay();
                 domains.insert(vm, domain.clone());
             }
-            // A guest that was being handed over goes on.
+            // A guest that was being handed over resumes.
             records.write(vm, domain.as_ref(), fences.get(&vm).copied())?;
         }
         let orphans = match std::fs::read(records.places.volatile.join(ORPHANS)) {
@@ -178,7 +177,7 @@ impl Records {
         Ok(Found { records, domains, fences, held, orphans })
     }
 
-    /// Raises a fence before anything is done under it.
+    /// Raises a fence durably. Must precede any action under that fence.
     pub(super) fn raise(&mut self, vm: VmId, fence: Fence) -> io::Result<()> {
         let path = self.places.durable.join(vm.to_string());
         let temporary = path.with_extension("new");
@@ -192,12 +191,12 @@ impl Records {
         File::open(&self.places.durable)?.sync_all()
     }
 
-    /// A call is about to be carried out under this fence.
+    /// Records that a call is about to run under this fence.
     pub(super) fn note_fence(&mut self, vm: VmId, fence: Fence) {
         self.all.entry(vm).or_default().note_fence(fence);
     }
 
-    /// Writes down what has become of an instance now, under this fence if somebody let it.
+    /// Records an instance's current state. `fence` is that of the call that caused it, if any.
     pub(super) fn write(
         &mut self,
         vm: VmId,
@@ -207,7 +206,7 @@ impl Records {
         self.write_at(vm, domain, fence, since_boot())
     }
 
-    /// The same, of what was so since then.
+    /// Like `write`, for a state that began at `at`.
     pub(super) fn write_at(
         &mut self,
         vm: VmId,
@@ -231,23 +230,22 @@ impl Records {
     }
 }
 
-/// In one step: whoever reads sees all of it or what was there before.
+/// Replaces a file atomically.
 fn replace(path: &Path, bytes: &[u8]) -> io::Result<()> {
     let temporary = path.with_extension("new");
     std::fs::write(&temporary, bytes)?;
     std::fs::rename(temporary, path)
 }
 
-/// What a loss of power leaves of a host whose driver does not run: its guests have ended, and its guard
-/// knows of no lease.
+/// Simulates a power loss of a host whose driver is not running: its guests end, and its guard forgets the lease.
 ///
 /// # Errors
-/// When that cannot be written.
+/// If the records cannot be read or written.
 pub fn lose_power(volatile: &Path) -> io::Result<()> {
     let places = Places { volatile: volatile.to_owned(), durable: PathBuf::new() };
     let all = read_instances(volatile)?;
     let now = since_boot();
-    // Its guard may have ended guests before, and nobody has looked since.
+    // The guard's deadline may have ended guests earlier, without a record of it.
     let until = read_held(volatile)?.map_or(now, |held| held.until.min(now));
     let mut records = Records { places, all };
     let there = records.all.iter().filter_map(|(vm, record)| Some((*vm, record.domain.clone()?)));

@@ -1,4 +1,4 @@
-//! The disks of a simulated host: whose they are, what was set aside of them, and what is not there.
+//! The disks of a simulated host: ownership, orphaned disks and missing disks.
 
 use std::{
     collections::BTreeSet,
@@ -24,13 +24,13 @@ use crate::{
 };
 
 impl Simulator {
-    /// Takes a VM's disks away, as a file system does that is not mounted, or brings them back.
+    /// Hides a VM's disks, like an unmounted file system, or restores them.
     pub fn mislay(&self, vm: VmId, away: bool) {
         let mislaid = &mut lock(&self.shared.world).mislaid;
         let _ = if away { mislaid.insert(vm) } else { mislaid.remove(&vm) };
     }
 
-    /// No space is left for disks, and guests are halted as they write; or there is room again.
+    /// Fills the host's disk, which pauses all running guests, or frees it again.
     pub fn fill(&self, full: bool) {
         let mut world = lock(&self.shared.world);
         world.full = full;
@@ -99,7 +99,7 @@ fn left_by(vm: VmId, domain: &Domain) -> Orphan {
 }
 
 impl Domain {
-    /// Whether it has a guest, be it one that stands still.
+    /// Whether the instance has a guest, even a paused one.
     fn has_guest(&self) -> bool {
         match self.state {
             Observed::Running | Observed::Paused | Observed::Incoming | Observed::Arrived => true,
@@ -109,8 +109,8 @@ impl Domain {
 }
 
 impl World {
-    /// Refuses to make what was removed under this fence or a later one: a call that comes late must not bring it
-    /// back.
+    /// Refuses to create an instance that was removed under this fence or a higher one, so that a late call cannot
+    /// recreate it.
     pub(super) fn may_make(&self, vm: VmId, fence: Fence) -> Result<(), DriverError> {
         match self.released.get(&vm) {
             Some(released) if fence <= *released && !InjectedBug::IgnoresFence.is_active() => {
@@ -121,7 +121,7 @@ impl World {
         }
     }
 
-    /// Refuses an instance whose disks were written to and are not there.
+    /// Fails if the instance's disks were written to and are missing.
     pub(super) fn has_disks(&self, order: &Order) -> Result<(), DriverError> {
         let started = self.domains.get(&order.vm).is_some_and(|domain| domain.starts > 0);
         if self.mislaid.contains(&order.vm) && (started || order.disks_made) {
@@ -139,7 +139,7 @@ impl World {
 
     pub(super) fn set_aside(&mut self, aside: Aside, fence: Fence) {
         let Some(domain) = self.release(aside.vm, fence) else { return };
-        // Nobody has written to the disks of a guest that was never started.
+        // The disks of a guest that never started are unwritten.
         if domain.starts == 0 {
             return;
         }

@@ -1,4 +1,4 @@
-//! What there is on a simulated host.
+//! The state of a simulated host.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -26,7 +26,7 @@ use crate::{DriverError, ErrorKind, Order, Orphan};
 pub(super) struct Domain {
     #[serde(rename = "body")]
     pub(super) state: Observed,
-    /// Whether its guest stands still because it is being handed over.
+    /// Whether the guest is paused for the handover of a migration.
     #[serde(default)]
     pub(super) leaving: bool,
     pub(super) generation: Option<u32>,
@@ -38,20 +38,20 @@ pub(super) struct Domain {
     pub(super) failover: Failover,
     #[serde(default)]
     pub(super) has_network: bool,
-    /// See [`Observation`](crate::Observation), as the next.
+    /// For this field and `frozen`, see [`Observation`](crate::Observation).
     #[serde(default)]
     pub(super) changes: u32,
     #[serde(default)]
     pub(super) frozen: Layer,
-    /// The volumes that its guest has, by their files.
+    /// The attached volumes.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(super) volumes: Vec<Files>,
-    /// Whether it stands still because no space was left for its disks.
+    /// Whether the guest is paused because the disk is full.
     #[serde(default)]
     pub(super) halted: bool,
 }
 
-/// The files of the volumes that an order gives its guest.
+/// The files of the volumes in `order`.
 pub(super) fn volumes(order: &Order) -> Vec<Files> {
     order.disks.volumes.iter().map(Plugged::files).collect()
 }
@@ -81,13 +81,13 @@ impl Domain {
         self.state == Observed::Running && !self.leaving
     }
 
-    /// Refuses what cannot be done while its guest is being handed over.
+    /// Fails while the guest is being handed over. `wish` is the verb for the message.
     pub(super) fn is_here(&self, wish: &str) -> Result<(), DriverError> {
         let message = format!("cannot {wish} a guest that is being migrated");
         if self.leaving { Err(DriverError::new(ErrorKind::Conflict, message)) } else { Ok(()) }
     }
 
-    /// Nobody sends it or receives it any more: its guest goes on here, if it did before.
+    /// Cancels any migration from or to this instance. A guest that ran here resumes.
     pub(super) fn stay(&mut self) {
         self.leaving = false;
         if self.state == Observed::Incoming {
@@ -96,27 +96,27 @@ impl Domain {
     }
 }
 
-/// All instances, and what is known of them.
+/// All instances, and the host's other state.
 #[derive(Debug, Default)]
 pub(super) struct World {
     pub(super) domains: BTreeMap<VmId, Domain>,
     pub(super) fences: BTreeMap<VmId, Fence>,
-    /// The fences under which instances were removed last.
+    /// The fence of each instance's last removal.
     pub(super) released: BTreeMap<VmId, Fence>,
-    /// Disks that were set aside, by their ids.
+    /// Orphaned disks, by id.
     pub(super) orphans: BTreeMap<String, Orphan>,
     /// Whether no space is left for disks.
     pub(super) full: bool,
-    /// VMs whose disks are not there.
+    /// VMs whose disks are missing.
     pub(super) mislaid: BTreeSet<VmId>,
-    /// The guest that is not ours, while there is one.
+    /// The foreign guest, if any.
     pub(super) foreign: Option<VmId>,
     pub(super) sendings: BTreeMap<VmId, Arc<Sending>>,
-    /// Nothing while there is no guard.
+    /// `None` without a guard.
     pub(super) held: Option<Held>,
-    /// Who hears of guests that end by themselves.
+    /// Announces guests that the guard ends.
     pub(super) changes: Option<broadcast::Sender<VmId>>,
-    /// Nothing when all is gone with the process.
+    /// `None` if the state is only in memory.
     pub(super) records: Option<Records>,
 }
 
@@ -141,7 +141,7 @@ impl World {
         Ok(())
     }
 
-    /// Writes down what has become of an instance, under this fence if somebody let it.
+    /// Persists an instance's state. `fence` is that of the call that changed it, if any.
     pub(super) fn keep(&mut self, vm: VmId, fence: Option<Fence>) {
         if let Some(records) = &mut self.records {
             written(records.write(vm, self.domains.get(&vm), fence));
@@ -154,7 +154,7 @@ impl World {
     }
 }
 
-/// What is not written down has not happened: a host that cannot do that ends, and its files tell what there is.
+/// Aborts the process if a record could not be written, so that the files remain the true state.
 pub(super) fn written(result: io::Result<()>) {
     if result.is_err() {
         std::process::abort();
