@@ -1,4 +1,4 @@
-//! Guests that were there before the cluster become VMs, and stay as they are.
+//! Adoption: existing guests become VMs without being changed.
 
 use std::{collections::BTreeSet, sync::Arc};
 
@@ -38,7 +38,7 @@ fn adoption(vm: VmId) -> Adoption {
     }
 }
 
-/// A world in which guests can be adopted, and what came of this.
+/// Adopts a guest in a new cluster, with `change` applied to the command. Returns the cluster and the reply.
 fn adopting(change: impl FnOnce(&mut Adoption)) -> (World, Result<(), Rejected>) {
     let mut world = World::new();
     let image = ImageCommand::Create {
@@ -69,7 +69,7 @@ fn action(world: &World) -> Action {
 }
 
 #[test]
-fn one_entry_makes_the_vm_where_its_guest_is() {
+fn adoption_creates_the_vm_on_the_host_of_its_guest() {
     let (mut world, adopted) = adopting(|_| {});
     adopted.unwrap();
     let vm = world.state.vms[&id(7)].clone();
@@ -82,7 +82,7 @@ fn one_entry_makes_the_vm_where_its_guest_is() {
     assert_eq!(world.state.operations[&id(40)].status, Status::Done);
     assert_eq!(action(&world), Action::Rest);
 
-    // It does not move, and has no twin made of an image, before it runs as ours do.
+    // The VM can be neither migrated nor rebuilt from an image until the cluster has started it once.
     let (vm, to, operation) = (id(7), None, id(41));
     let migrate = VmCommand::Migrate { vm, to, wish: Default::default(), priority: 0, operation };
     let refused = world.admin(Command::Vm(migrate.clone())).unwrap_err();
@@ -95,9 +95,9 @@ fn one_entry_makes_the_vm_where_its_guest_is() {
     world.admin(Command::Vm(migrate)).unwrap();
 }
 
-/// Nobody starts or stops a guest by adopting it, whatever it did since somebody looked.
+/// Adoption never starts or stops a guest, even if its power state changed after it was inspected.
 #[test]
-fn a_guest_stays_as_it_is() {
+fn adoption_keeps_the_power_state() {
     for (told, seen, expected) in [
         (Desired::Running, Observed::Running, Desired::Running),
         (Desired::Running, Observed::Ready, Desired::Stopped),
@@ -118,7 +118,7 @@ fn a_guest_stays_as_it_is() {
 }
 
 #[test]
-fn to_cancel_an_adoption_ends_no_guest() {
+fn cancelled_adoption_leaves_the_guest_running() {
     let (mut world, adopted) = adopting(|_| {});
     adopted.unwrap();
     world.admin(Command::Operation(OperationCommand::Cancel { operation: id(40) })).unwrap();
@@ -128,7 +128,7 @@ fn to_cancel_an_adoption_ends_no_guest() {
 }
 
 #[test]
-fn what_does_not_fit_is_refused_whole() {
+fn invalid_adoption_is_refused_and_creates_nothing() {
     type Change = fn(&mut Adoption);
     let cases: [(Change, Reason, &str); 8] = [
         (|it| it.host = id(99), Reason::NotFound, "there is no host"),
@@ -178,7 +178,7 @@ fn what_does_not_fit_is_refused_whole() {
     }
 }
 
-/// A machine of this type in a zone of the provider, of which the VM may cost so much.
+/// The adoption of a rented machine of this type and size. `price_max` is in micros per hour.
 fn rented(machine: &str, (vcpus, memory_mib): (u32, u32), price_max: u64) -> Adoption {
     let machine = Some(machine.to_owned());
     let rent = Rent { price_max_micros_per_hour: price_max, machine, ..Rent::default() };
@@ -187,7 +187,7 @@ fn rented(machine: &str, (vcpus, memory_mib): (u32, u32), price_max: u64) -> Ado
     Adoption { spec: spec.into(), macs: Vec::new(), host: id(11), ..adoption(id(7)) }
 }
 
-/// The same world with an account, in whose zones machines can be adopted.
+/// Like `adopting`, but in a cluster with a provider whose zones support adoption.
 fn adopting_there(has_any_size: bool, wanted: Adoption) -> (World, Result<(), Rejected>) {
     let (mut world, _) = adopting(|adoption| adoption.host = id(99));
     world.open_account();
@@ -210,7 +210,7 @@ fn a_machine_of_a_provider_counts_as_rented() {
     for (has_any_size, machine, size, expected) in [
         (false, "m2", (2, 1_024), Ok(30_000)),
         (false, "m2", (1, 512), Ok(30_000)),
-        // Where machines have any size, one costs what the next larger offer does.
+        // If the provider has custom sizes, a machine has the price of the next larger offer.
         (true, "2x700", (2, 700), Ok(30_000)),
         (false, "2x700", (2, 700), Err("without a price for 2x700")),
         (true, "99x700", (99, 700), Err("without a price for 99x700")),
@@ -235,7 +235,7 @@ fn a_machine_of_a_provider_counts_as_rented() {
 }
 
 #[test]
-fn what_a_project_may_spend_holds_for_adopted_machines() {
+fn spending_limit_applies_to_adopted_machines() {
     let wanted = || rented("m1", (1, 512), 10_000);
     let (mut world, adopted) = adopting_there(false, wanted());
     adopted.unwrap();
@@ -253,7 +253,7 @@ fn what_a_project_may_spend_holds_for_adopted_machines() {
     world.allow(10_000, 20_000);
     world.admin(command(8)).unwrap();
 
-    // Elsewhere its disks are not.
+    // Adoption is refused in a zone whose driver does not support it.
     let lacks = Capability::ALL.into();
     let (host, fence) = (id(11), world.state.hosts[&id(11)].fence);
     world.node(Command::Host(HostCommand::Capabilities { host, fence, lacks })).unwrap();

@@ -1,4 +1,4 @@
-//! Affinity rules are evaluated through an index. Its answers are those of a scan, and it reads only related VMs.
+//! Affinity rules are evaluated through an index, which gives the same results as a scan but reads only related VMs.
 
 use std::sync::Arc;
 

@@ -1,4 +1,4 @@
-//! Alerts: when they fire and are over, and that people hear of each once.
+//! Alerts: when they fire and resolve, and that each change is notified once.
 
 use novacron_domain::{
     Revision,
@@ -43,7 +43,7 @@ fn set(world: &mut World, rule: Rule) -> Result<Outcome, Rejected> {
     world.admin(Command::Alert(AlertCommand::SetRule(Box::new(rule))))
 }
 
-/// The node's disk is so full from now on.
+/// Reports the node's disk usage.
 fn disk(world: &mut World, percent: u8) {
     report(world, percent, 0);
 }
@@ -71,7 +71,7 @@ fn alert(world: &World) -> Option<&Alert> {
     world.state.alerts.get(&(name("full"), KEY)).map(|alert| &**alert)
 }
 
-/// The alert in two words: what it is, and what people believe.
+/// The alert's state, and the state that receivers were last notified of.
 fn shown(world: &World) -> (Option<AlertState>, Told) {
     let alert = alert(world);
     (alert.map(|alert| alert.state), alert.map(|alert| alert.told).unwrap_or_default())
@@ -82,7 +82,7 @@ fn notify(world: &mut World, n: u128) -> Result<Outcome, Rejected> {
     world.node(Command::Alert(AlertCommand::Notify { operation: id(n), alerts }))
 }
 
-/// People were told what the alert was when they were told, or were not.
+/// Reports the result of notification `n` about the state `was`. `took_it`: whether the receiver accepted it.
 fn notified(world: &mut World, n: u128, was: AlertState, took_it: bool) {
     let answer = if took_it { Ok("told".to_owned()) } else { Err("refused".to_owned()) };
     let told = vec![((name("full"), KEY), was)];
@@ -99,7 +99,7 @@ const FIRING: Option<AlertState> = Some(AlertState::Firing);
 const RESOLVED: Option<AlertState> = Some(AlertState::Resolved);
 
 #[test]
-fn what_is_so_for_long_enough_fires_is_told_and_is_over() {
+fn lasting_condition_fires_is_notified_and_resolves() {
     let mut world = world();
     disk(&mut world, 81);
     world.tick(5_000);
@@ -132,7 +132,7 @@ fn what_is_so_for_long_enough_fires_is_told_and_is_over() {
 }
 
 #[test]
-fn what_passes_by_itself_is_never_told() {
+fn brief_condition_is_never_notified() {
     let mut world = world();
     for _ in 0..5 {
         disk(&mut world, 90);
@@ -144,9 +144,9 @@ fn what_passes_by_itself_is_never_told() {
     }
 }
 
-/// It is over while people are being told that it fires; then they are told that it is over.
+/// The alert resolves while its firing is being notified. A second notification reports the resolution.
 #[test]
-fn what_changes_meanwhile_is_told_by_the_next() {
+fn change_during_a_notification_is_sent_in_the_next_one() {
     let mut world = world();
     disk(&mut world, 90);
     world.tick(5_000);
@@ -161,7 +161,7 @@ fn what_changes_meanwhile_is_told_by_the_next() {
     notified(&mut world, 2, AlertState::Resolved, true);
     assert_eq!(shown(&world), (RESOLVED, Told::Nothing));
 
-    // It fires again, and passes before anybody is told: nobody hears of it.
+    // The alert fires again and resolves before a notification starts, so none is sent.
     disk(&mut world, 90);
     world.tick(5_000);
     assert_eq!(shown(&world), (PENDING, Told::Nothing));
@@ -172,9 +172,9 @@ fn what_changes_meanwhile_is_told_by_the_next() {
     assert!(notify(&mut world, 3).is_err());
 }
 
-/// Who could not be told may have been told all the same.
+/// A notification that failed may still have been delivered.
 #[test]
-fn what_cannot_be_told_is_given_up_and_told_later() {
+fn failed_notification_is_given_up_and_repeated_later() {
     let mut world = world();
     let few = SettingCommand::Set { key: Key::OperationRetries, value: 1 };
     world.admin(Command::Setting(few)).unwrap();
@@ -190,7 +190,7 @@ fn what_cannot_be_told_is_given_up_and_told_later() {
     assert!(notify(&mut world, 2).is_err(), "people are left alone for a while");
     world.tick(300_000);
     notify(&mut world, 2).unwrap();
-    // Nobody answers, until the deadline.
+    // No result is reported before the deadline.
     world.tick(700_000);
     assert_eq!((status(&world, 2), shown(&world)), given_up);
     disk(&mut world, 10);
@@ -201,7 +201,7 @@ fn what_cannot_be_told_is_given_up_and_told_later() {
     disk(&mut world, 90);
     world.tick(5_000);
     world.tick(10_000);
-    // Somebody may believe by now that it is over, so it is news that it fires.
+    // A receiver may have got the resolution, so the new firing must be notified.
     assert_eq!(shown(&world), (FIRING, Told::Perhaps));
     notified(&mut world, 3, AlertState::Resolved, false);
     assert_eq!(status(&world, 3), Status::RolledBack);
@@ -215,7 +215,7 @@ fn what_cannot_be_told_is_given_up_and_told_later() {
 }
 
 #[test]
-fn a_silence_keeps_people_from_being_told_until_it_ends() {
+fn silence_suppresses_notifications_until_it_expires() {
     let mut world = world();
     let silence = |until_ms: u64, of: Option<&str>| Silence {
         name: name("quiet"),
@@ -247,7 +247,7 @@ fn a_silence_keeps_people_from_being_told_until_it_ends() {
 }
 
 #[test]
-fn rules_are_checked_and_their_alerts_go_with_them() {
+fn rules_are_validated_and_deleting_one_resolves_its_alerts() {
     let mut world = world();
     let rises = |by, within_ms| Test::Rises { by, within_ms };
     for (rule, field) in [
@@ -287,9 +287,9 @@ fn rules_are_checked_and_their_alerts_go_with_them() {
     assert_eq!(world.admin(acknowledge).unwrap_err().reason, Reason::AlertEnded);
 }
 
-/// Each signal: what makes it so, and that it is not so before.
+/// Each signal fires when its condition holds, and not before.
 #[test]
-fn every_signal_is_seen() {
+fn signals_fire_when_their_condition_holds() {
     let found = |world: &World, named: &str| {
         let rule = name(named);
         let fires = world.state.alerts_of(&rule).filter(|it| it.state == AlertState::Firing);
@@ -329,9 +329,9 @@ fn every_signal_is_seen() {
     world.tick(5_000);
     assert_eq!((found(&world, "skew"), found(&world, "fills")), (node(2_000), node(20)));
     let cluster = |value: i64| vec![("cluster", "test".to_owned(), Some(value))];
-    // A single node can never lose one.
+    // A single node never tolerates a failure, so the rule about failure tolerance does not fire.
     assert_eq!((found(&world, "silent"), found(&world, "risk")), (cluster(1), vec![]));
-    // It rises no more, the hosts are not heard of, and what the node said is old.
+    // Disk usage has stopped rising, the hosts are lost, and the node's report is stale.
     world.tick(120_000);
     assert_eq!(found(&world, "fills"), []);
     assert_eq!(found(&world, "lost").len(), 3);
@@ -339,7 +339,7 @@ fn every_signal_is_seen() {
 }
 
 #[test]
-fn what_is_wrong_at_a_provider_is_seen() {
+fn provider_problems_raise_alerts() {
     let mut world = world();
     world.open_account();
     let above = Test::Above(0);
@@ -358,14 +358,14 @@ fn what_is_wrong_at_a_provider_is_seen() {
         let fires: Vec<_> = fires.map(|alert| alert.name.clone()).collect();
         assert_eq!(fires, expected, "{named}");
     };
-    // A zone that nobody drives is no lost host.
+    // A zone without a node is not a lost host.
     check(&mut world, "lost", &[]);
     check(&mut world, "unattended", &["z11", "z12"]);
     check(&mut world, "refused", &[]);
     let why = Some("expired".to_owned());
     world.node(Command::Provider(ProviderCommand::Refused { provider: id(1), why })).unwrap();
     check(&mut world, "refused", &["cloud"]);
-    // Nobody can drive them now, which is told once.
+    // No node can drive the zones now. Only the provider's alert reports that.
     check(&mut world, "unattended", &[]);
     check(&mut world, "held", &[]);
     let anew = Anew {
@@ -379,9 +379,9 @@ fn what_is_wrong_at_a_provider_is_seen() {
     check(&mut world, "unattended", &[]);
 }
 
-/// Another project may get the name. Protocol 4 leaves them to that.
+/// A new project may reuse the name. In protocol 4 it inherits the alerts.
 #[test]
-fn the_alerts_of_a_project_that_is_gone_are_the_clusters() {
+fn alerts_of_a_deleted_project_belong_to_the_cluster() {
     for (protocol, expected) in [(4, Some(name("red"))), (5, None)] {
         let mut world = World::speaking(protocol);
         let red = name("red");
@@ -410,23 +410,23 @@ fn the_alerts_of_a_project_that_is_gone_are_the_clusters() {
     }
 }
 
-/// What an older program founded is the same in a newer one.
+/// A cluster created at an older protocol has the same default rules in every release.
 #[test]
-fn the_first_rules_are_those_of_the_protocol() {
+fn default_rules_depend_on_the_protocol() {
     for (protocol, count) in [(PROTOCOL_OLDEST, 12), (PROTOCOL_VERSION, 18)] {
         assert_eq!(World::speaking(protocol).state.alert_rules.len(), count, "{protocol}");
     }
 }
 
-/// A rule goes while somebody may still believe that its alert fires: its end is told.
+/// The rule is deleted after receivers were notified of the firing. They must still get the resolution.
 #[test]
-fn the_end_of_an_alert_is_told_before_it_is_forgotten() {
+fn resolution_is_notified_before_the_alert_is_deleted() {
     let mut world = world();
     disk(&mut world, 90);
     world.tick(5_000);
     world.tick(10_000);
     notify(&mut world, 1).unwrap();
-    // While it is told it is over, and so again.
+    // During the notification the alert resolves, becomes pending and resolves again.
     disk(&mut world, 10);
     world.tick(5_000);
     disk(&mut world, 90);

@@ -1,4 +1,4 @@
-//! Absences that nodes announce: how long a host is left alone, and what a guard may rely on.
+//! Absences that nodes announce: how long a host is not marked lost, and which deadline its guard can rely on.
 
 use novacron_domain::{
     Fence,
@@ -41,13 +41,13 @@ fn status(world: &World, n: u128) -> Status {
 }
 
 #[test]
-fn a_host_is_left_alone_until_its_absence_is_over() {
+fn host_is_not_lost_until_its_absence_expires() {
     let mut world = World::new();
     let (host, fence) = row(&world, 1);
     let guard = HostCommand::Fencing { host, fence, fencing: Fencing::Guard };
     world.node(Command::Host(guard)).unwrap();
     leave(&mut world, 1, 120 * SECOND, false).unwrap();
-    // The others are silent without a word.
+    // The other hosts stop renewing their leases without an announcement.
     world.tick(100 * SECOND);
     assert_eq!((status(&world, 1), status(&world, 2)), (Status::Ready, Status::Lost));
     assert_eq!(world.state.away_for_ms(id(1)), Some(20 * SECOND));
@@ -58,7 +58,7 @@ fn a_host_is_left_alone_until_its_absence_is_over() {
 }
 
 #[test]
-fn a_host_that_will_not_come_back_is_not_waited_for() {
+fn absent_host_can_be_confirmed_dead() {
     let mut world = World::new();
     let confirm = || Command::Host(HostCommand::ConfirmDead { host: id(1), boot: id(1) });
     assert!(world.admin(confirm()).is_err(), "it is heard of");
@@ -69,12 +69,12 @@ fn a_host_that_will_not_come_back_is_not_waited_for() {
 }
 
 #[test]
-fn who_is_back_is_not_away_and_keeps_the_time_that_a_guard_was_told() {
+fn early_return_ends_the_absence_but_keeps_the_deadline() {
     let mut world = World::new();
     world.tick(0);
     leave(&mut world, 1, 120 * SECOND, false).unwrap();
     let end = lease(&world, 1).ends_ms();
-    // One that was on its way is no return.
+    // A renewal that was already in flight does not end the absence.
     world.tick(SECOND);
     renew(&mut world, 1);
     assert!(world.state.away_for_ms(id(1)).is_some());
@@ -82,14 +82,14 @@ fn who_is_back_is_not_away_and_keeps_the_time_that_a_guard_was_told() {
     renew(&mut world, 1);
     assert_eq!(world.state.away_for_ms(id(1)), None);
     assert_eq!(lease(&world, 1).ends_ms(), end);
-    // A shorter absence takes nothing back, and neither does another grant in the same boot.
+    // Neither a shorter absence nor another grant in the same boot shortens the lease.
     leave(&mut world, 1, 10 * SECOND, false).unwrap();
     assert_eq!(lease(&world, 1).ends_ms(), end);
     world.node(grant(1)).unwrap();
     assert_eq!(lease(&world, 1).ends_ms(), end);
     world.tick(109 * SECOND);
     assert_eq!(status(&world, 1), Status::Ready);
-    // Once it is over, all is as if it had never been.
+    // After the announced time, a renewal removes the absence from the lease.
     renew(&mut world, 1);
     world.tick(2 * SECOND);
     renew(&mut world, 1);
@@ -134,7 +134,7 @@ fn absence_ends_when_the_guard_has_the_deadline_of_a_new_lease() {
 }
 
 #[test]
-fn the_answer_names_hosts_that_are_not_held() {
+fn reply_lists_hosts_with_a_stale_fence() {
     let mut world = World::new();
     let stale = (id(2), Fence::new(1, 1));
     let hosts = vec![row(&world, 1), stale];
@@ -145,7 +145,7 @@ fn the_answer_names_hosts_that_are_not_held() {
         assert!(!is_extended(&answer, id(2)));
     }
     assert!(is_extended(&renew(&mut world, 3), id(3)));
-    // An answer belongs to the history that nodes compare, and those of protocol 4 give none.
+    // Replies are part of the history that nodes compare. In protocol 4 this reply is empty.
     let mut before = World::speaking(PROTOCOL_OLDEST);
     let answer = before.node(Command::Host(HostCommand::Renew(vec![stale]))).unwrap();
     assert_eq!((answer.kind.as_str(), answer.object.as_str()), ("", ""));
@@ -159,8 +159,8 @@ fn seen(world: &mut World, observed: Observed) {
     world.node(Command::Instance(InstanceCommand::Report(vec![report]))).unwrap();
 }
 
-/// The phases that a VM shows whose guest is shut down with its machine: before, meanwhile, when the node is back, and
-/// when it has seen the guest. The action is what is next then.
+/// Reboots the machine of a running VM. Returns the VM's phases (before, during the absence, after the new grant, after
+/// the first report) and the next action.
 fn after_a_reboot(run_policy: RunPolicy) -> (World, [Phase; 4], Action) {
     let mut world = World::new();
     let spec = VmSpec { run_policy, failover: Failover::Stay, ..spec() };
@@ -204,7 +204,7 @@ fn guests_that_went_down_with_their_machine_are_started_again() {
     assert_eq!((phases, next), ([Running, Stopping, Stopping, Stopped], Action::Rest));
     let (mut world, phases, next) = after_a_reboot(RunPolicy::OnFailure);
     assert_eq!((phases, next), ([Running, Restarting, Restarting, Starting], Action::Start));
-    // Afterwards a shutdown is the guest's own again.
+    // A later shutdown counts as the guest's own again.
     seen(&mut world, Observed::Running);
     seen(&mut world, Observed::Stopped(Ended::Shutdown));
     world.tick(60 * SECOND);
@@ -233,7 +233,7 @@ fn step() -> impl Strategy<Value = Step> {
 }
 
 proptest! {
-    /// Whatever a guard was told of a lease holds, so guests that it lets live have ended when others act.
+    /// The lease lasts until every deadline that a guard was given, so its guests have ended before a failover starts.
     #[test]
     fn a_lease_never_ends_before_the_deadline_of_its_guard(steps in prop::collection::vec(step(), 1..40)) {
         let mut world = World::new();

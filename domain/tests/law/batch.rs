@@ -1,4 +1,5 @@
-//! Many VMs at once: each has an operation of its own, what one refuses holds up no other, and a project reaches its own.
+//! Batches: each VM has its own operation, a refusal for one VM does not block the others, and a project's batch
+//! affects only its own VMs.
 
 use novacron_domain::{
     credential::CredentialCommand,
@@ -36,19 +37,19 @@ fn batch(project: Option<Name>, action: Action, vms: &[u128]) -> Command {
     Command::Vm(VmCommand::Batch { operation: id(WHOLE), project, action, vms })
 }
 
-/// The whole, and its parts by their VMs.
+/// The status of the parent operation, and of each VM's child operation.
 fn statuses(world: &World, vms: &[u128]) -> (Status, Vec<Option<Status>>) {
     let status = |n: u128| world.state.operations.get(&id(n)).map(|row| row.status);
     (status(WHOLE).unwrap(), vms.iter().map(|n| status(WHOLE + n)).collect())
 }
 
 #[test]
-fn what_one_vm_refuses_holds_up_no_other() {
+fn refusal_for_one_vm_does_not_block_the_others() {
     let mut world = World::new();
     for n in [1, 2] {
         create(&mut world, n, "default");
     }
-    // The second VM protects itself, the third there is not.
+    // The second VM has deletion protection, and the third does not exist.
     let patch = Box::new(SpecPatch { deletion_protection: Some(true), ..SpecPatch::default() });
     world.admin(Command::Vm(VmCommand::Update { vm: id(2), patch, etag: None })).unwrap();
     let outcome = world.admin(batch(None, Action::Delete, &[1, 2, 3])).unwrap();
@@ -56,7 +57,7 @@ fn what_one_vm_refuses_holds_up_no_other() {
     let refused = &world.state.operations[&id(WHOLE + 2)];
     assert!(refused.message.contains("is protected"), "{}", refused.message);
     assert_eq!((refused.kind, refused.parent), (Kind::Delete, Some(id(WHOLE))));
-    // The first had no instance yet: it is gone at once, and with it all has ended.
+    // The first VM had no instance, so it is deleted at once and the batch ends.
     let (whole, parts) = statuses(&world, &[1, 2, 3]);
     assert_eq!(
         (whole, parts),
@@ -74,7 +75,7 @@ fn prepare(world: &mut World, n: u128) {
 }
 
 #[test]
-fn a_batch_is_cancelled_as_one() {
+fn cancelling_a_batch_cancels_its_children() {
     let mut world = World::new();
     for n in [1, 2] {
         create(&mut world, n, "default");
@@ -95,7 +96,7 @@ fn a_batch_is_cancelled_as_one() {
 }
 
 #[test]
-fn a_project_reaches_its_own_vms_alone() {
+fn batch_of_a_project_affects_only_its_vms() {
     let mut world = World::new();
     world.admin(Command::Project(ProjectCommand::Create { name: name("red") })).unwrap();
     create(&mut world, 1, "default");

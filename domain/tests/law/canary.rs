@@ -1,4 +1,4 @@
-//! Canaries: on which host, and what becomes of them.
+//! Canary VMs: which host gets the next one, and how failures are counted.
 
 use novacron_domain::{
     alert::{AlertState, Subject},
@@ -17,7 +17,7 @@ use crate::world::{World, id, name};
 
 const MINUTE: u64 = 60_000;
 
-/// Hosts that are heard of, an image, and a canary every ten minutes.
+/// A cluster with reachable hosts and the canary image, in which a canary is due. The interval is ten minutes.
 fn world() -> World {
     let mut world = World::new();
     let image = ImageCommand::Create {
@@ -35,7 +35,7 @@ fn world() -> World {
     world
 }
 
-/// All hosts are heard of.
+/// Renews the leases of all hosts, or grants new ones if a host is lost.
 fn renew(world: &mut World) {
     let hosts: Vec<_> = world.state.hosts.values().map(|host| (host.id, host.fence)).collect();
     let lost = hosts
@@ -71,13 +71,13 @@ fn place(world: &mut World, vm: VmId, host: HostId) {
     world.node(Command::Instance(InstanceCommand::Place(vec![place]))).unwrap();
 }
 
-/// The host of the canary that is under way.
+/// The host and VM of the canary in progress.
 fn under_way(world: &World) -> Option<(HostId, VmId)> {
     let mut known = world.state.canaries.iter();
     known.find_map(|(host, it)| Some((*host, it.vm.filter(|_| it.failure.is_none())?)))
 }
 
-/// One runs and goes, on this host.
+/// Runs one canary from creation to deletion, and checks that it is on the `expected` host.
 fn flies(world: &mut World, n: u128, expected: u128) {
     turn(world, n).unwrap();
     let (host, vm) = under_way(world).unwrap();
@@ -98,7 +98,7 @@ fn flies(world: &mut World, n: u128, expected: u128) {
 }
 
 #[test]
-fn one_host_after_the_other_has_one() {
+fn hosts_get_a_canary_in_rotation() {
     let mut world = world();
     for (round, host) in [1, 2, 3, 1].into_iter().enumerate() {
         flies(&mut world, 10 * round as u128, host);
@@ -114,9 +114,9 @@ fn one_host_after_the_other_has_one() {
     assert!(world.state.canary_turn().is_none());
 }
 
-/// It would rent a machine, again and again.
+/// A canary in a zone would rent a machine each time.
 #[test]
-fn a_zone_has_none() {
+fn zones_get_no_canary() {
     let mut world = world();
     (1..=2).for_each(|n| world.rent(n));
     assert_eq!(world.state.canary_turn(), Some(id(3)));
@@ -124,7 +124,7 @@ fn a_zone_has_none() {
     assert_eq!(world.state.canary_turn(), None);
 }
 
-/// Ten minutes later.
+/// Advances the time by ten minutes while all hosts renew their leases.
 fn wait(world: &mut World) {
     for _ in 0..60 {
         world.tick(10_000);
@@ -132,7 +132,7 @@ fn wait(world: &mut World) {
     }
 }
 
-/// The states of alerts that a canary has failed, by hosts.
+/// The subject and state of each `canary-failing` alert.
 fn alerts(world: &World) -> Vec<(Subject, AlertState)> {
     world.state.alerts_of(&name("canary-failing")).map(|it| (it.of, it.state)).collect()
 }
@@ -147,7 +147,7 @@ fn delete(world: &mut World, vm: VmId) {
 }
 
 #[test]
-fn one_that_does_not_run_has_failed_and_goes_all_the_same() {
+fn canary_that_does_not_start_fails_and_is_deleted() {
     let mut world = world();
     turn(&mut world, 1).unwrap();
     let (host, vm) = under_way(&world).unwrap();
@@ -165,7 +165,7 @@ fn one_that_does_not_run_has_failed_and_goes_all_the_same() {
     turn(&mut world, 3).unwrap();
     assert_eq!((failures(&world, 1), under_way(&world)), (1, None));
 
-    // The host is tried again when it is time, beside the others.
+    // After the interval, the failed host is retried in addition to the next host.
     wait(&mut world);
     flies(&mut world, 10, 2);
     flies(&mut world, 20, 1);
@@ -173,9 +173,9 @@ fn one_that_does_not_run_has_failed_and_goes_all_the_same() {
     assert!(world.state.projects.contains_key(&name("canary")));
 }
 
-/// One that only waits tells nothing of the host, nor does one that somebody deletes.
+/// A canary that was never placed, or that a user deletes, says nothing about the host.
 #[test]
-fn what_is_not_the_hosts_fault_is_not_counted() {
+fn unplaced_or_deleted_canary_is_not_a_failure() {
     let mut world = world();
     turn(&mut world, 1).unwrap();
     let (host, vm) = under_way(&world).unwrap();
@@ -188,7 +188,7 @@ fn what_is_not_the_hosts_fault_is_not_counted() {
     turn(&mut world, 3).unwrap();
     assert_eq!((host, failures(&world, 1), under_way(&world)), (id(1), 0, None));
 
-    // A failure, and the next one is deleted by a person.
+    // One canary fails, and a user deletes the next one on that host.
     wait(&mut world);
     turn(&mut world, 10).unwrap();
     let (host, vm) = under_way(&world).unwrap();
@@ -210,18 +210,18 @@ fn what_is_not_the_hosts_fault_is_not_counted() {
     turn(&mut world, 31).unwrap();
     assert_eq!(failures(&world, 2), 1, "as before");
     assert_eq!(alerts(&world), [(Subject::Host(host), AlertState::Firing)]);
-    // Where none is made nothing is known.
+    // Disabling canaries resolves the alert.
     let never = SettingCommand::Set { key: Key::CanaryIntervalMs, value: 0 };
     world.admin(Command::Setting(never)).unwrap();
     world.tick(5_000);
     assert_eq!(alerts(&world), [(Subject::Host(host), AlertState::Resolved)]);
 }
 
-/// What cannot be made or deleted on one host holds no other host up, and is not asked again at once.
+/// A canary that cannot be created or deleted does not block other hosts, and is not retried at once.
 #[test]
-fn a_host_that_is_broken_holds_no_other_up() {
+fn broken_host_does_not_block_the_others() {
     let mut world = world();
-    // It is made, fails, and its host does not delete it.
+    // The canary is placed and times out, and its host does not delete it.
     turn(&mut world, 1).unwrap();
     let (host, vm) = under_way(&world).unwrap();
     place(&mut world, vm, host);
@@ -230,7 +230,7 @@ fn a_host_that_is_broken_holds_no_other_up() {
     assert!(world.state.vms[&vm].deleting);
     flies(&mut world, 10, 2);
     wait(&mut world);
-    // Somebody has a VM of the next host's name, and protects one that runs.
+    // A user's VM has the name that the next canary needs. Then a user protects a running canary from deletion.
     let taken = VmCommand::Create {
         vm: id(800),
         project: canary::name(),
@@ -257,7 +257,7 @@ fn a_host_that_is_broken_holds_no_other_up() {
     assert_eq!(failures(&world, 2), 1);
     assert!(!world.state.vms[&vm].deleting);
     assert_eq!(world.state.canary_turn(), None, "a person has to");
-    // The third host is tried again, though what the first two have is still there.
+    // The third host is retried although the canaries of the first two still exist.
     delete(&mut world, id(800));
     wait(&mut world);
     flies(&mut world, 30, 3);
@@ -265,11 +265,11 @@ fn a_host_that_is_broken_holds_no_other_up() {
 }
 
 #[test]
-fn the_canary_of_a_host_that_is_removed_goes() {
+fn canary_of_a_removed_host_is_deleted() {
     let mut world = world();
     turn(&mut world, 1).unwrap();
     let (host, vm) = under_way(&world).unwrap();
-    // Its host is lost before it is there.
+    // The host is lost before the canary is placed.
     for _ in 0..6 {
         world.tick(10_000);
     }

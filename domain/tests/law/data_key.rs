@@ -1,4 +1,4 @@
-//! The data key: one at a time, its version only grows, and no secret is left behind with an old one.
+//! The data key: only one exists, its version only grows, and a rotation reseals every secret.
 
 use novacron_domain::{
     Revision,
@@ -17,7 +17,7 @@ fn sealed(key: u32, text: u8) -> Sealed {
     Sealed { key, bytes: vec![text] }
 }
 
-/// Makes a data key, with the secrets that were read from the state as it is now, or gives them up.
+/// Creates a data key. Without `resealed`, the existing secrets are abandoned.
 fn create(
     world: &mut World,
     version: u32,
@@ -61,7 +61,7 @@ fn versions(world: &World) -> Vec<u32> {
 fn there_is_one_key_and_its_version_grows() {
     let mut world = World::new();
     assert_eq!(world.state.data_key(), None);
-    // What is asked for, whether it is done, and which keys there are then.
+    // The requested version, whether it is accepted, and the versions that exist afterwards.
     for (version, is_done, expected) in [
         (0, false, vec![]),
         (2, false, vec![]),
@@ -81,7 +81,7 @@ fn there_is_one_key_and_its_version_grows() {
 }
 
 #[test]
-fn a_new_wrapping_changes_nothing_else() {
+fn rewrapping_the_key_changes_nothing_else() {
     let mut world = World::new();
     let wrap = |version| Command::DataKey(DataKeyCommand::Wrap { version, by_authority: vec![9] });
     assert_eq!(world.admin(wrap(1)).unwrap_err().reason, Reason::EtagMismatch);
@@ -96,13 +96,13 @@ fn a_new_wrapping_changes_nothing_else() {
 }
 
 #[test]
-fn no_secret_is_left_behind() {
+fn rotation_must_reseal_every_secret() {
     let mut world = World::new();
     create(&mut world, 1, None).unwrap();
     provider(&mut world, 1, sealed(1, 1)).unwrap();
     let before = read(&world, [(id(1), sealed(2, 11))]);
     provider(&mut world, 2, sealed(1, 2)).unwrap();
-    // One that came later, one that has changed since, and one that was overlooked.
+    // Refused if a secret was added or changed after the secrets were read, or if one was omitted.
     assert_eq!(create(&mut world, 2, Some(before)).unwrap_err().reason, Reason::EtagMismatch);
     let both = [(id(1), sealed(2, 11)), (id(2), sealed(2, 12))];
     let early = Resealed { seen: Revision::ZERO, ..read(&world, both.clone()) };
@@ -110,7 +110,7 @@ fn no_secret_is_left_behind() {
     let part = read(&world, [both[0].clone()]);
     assert_eq!(create(&mut world, 2, Some(part)).unwrap_err().reason, Reason::EtagMismatch);
 
-    // One that is gone since does no harm.
+    // A resealed secret whose provider no longer exists is ignored.
     let gone = (id(3), sealed(2, 13));
     let whole = read(&world, both.clone().into_iter().chain([gone]));
     create(&mut world, 2, Some(whole)).unwrap();
@@ -120,7 +120,7 @@ fn no_secret_is_left_behind() {
     };
     assert_eq!(credentials(&world), [sealed(2, 11), sealed(2, 12)]);
 
-    // What was sealed before the key was replaced, and comes after it, could never be opened.
+    // A secret sealed with the replaced key is refused, because it could never be opened.
     let late = provider(&mut world, 4, sealed(1, 4));
     assert_eq!(late.unwrap_err().reason, Reason::EtagMismatch);
     let (provider, stale) = (id(1), Some(sealed(1, 1)));
@@ -128,7 +128,7 @@ fn no_secret_is_left_behind() {
     let late = world.admin(Command::Provider(update));
     assert_eq!(late.unwrap_err().reason, Reason::EtagMismatch);
 
-    // Secrets that nobody can open are given up, and are in the way of no later key.
+    // Secrets that cannot be opened are abandoned and do not block later rotations.
     create(&mut world, 3, None).unwrap();
     assert_eq!(credentials(&world), [sealed(2, 11), sealed(2, 12)]);
     let none = read(&world, []);

@@ -1,4 +1,4 @@
-//! Volumes and snapshots: nobody gets a disk that another may still write, and what a snapshot keeps stays.
+//! Volumes and snapshots: no VM gets a disk that another may still write to, and snapshots keep their data.
 
 use std::collections::BTreeMap;
 
@@ -33,7 +33,7 @@ pub fn place(world: &mut World, vm: VmId, host: u128) {
     world.node(Command::Instance(InstanceCommand::Place(vec![place]))).unwrap();
 }
 
-/// What the VM's host sees; it has done so many changes of the disks.
+/// Reports the VM's observed state and the number of disk changes that its host has completed.
 pub fn report(world: &mut World, vm: VmId, observed: Observed, changes: u32) {
     let row = world.state.instance_of(vm).unwrap().clone();
     let starts = row.starts + u32::from(observed == Observed::Running && row.starts == 0);
@@ -41,17 +41,17 @@ pub fn report(world: &mut World, vm: VmId, observed: Observed, changes: u32) {
     world.node(Command::Instance(InstanceCommand::Report(vec![report]))).unwrap();
 }
 
-/// A world in which these VMs run on their hosts.
+/// A cluster with running VMs, given as `(vm, host)`.
 pub fn running(vms: &[(u128, u128)]) -> World {
     running_as(vms, &spec())
 }
 
-/// The same, with VMs like this.
+/// Like `running`, with this spec.
 pub fn running_as(vms: &[(u128, u128)], spec: &VmSpec) -> World {
     running_in(World::new(), vms, spec)
 }
 
-/// The same, in this cluster.
+/// Like `running_as`, in an existing cluster.
 pub fn running_in(mut world: World, vms: &[(u128, u128)], spec: &VmSpec) -> World {
     for (vm, host) in vms {
         create(&mut world, *vm, spec.clone());
@@ -91,7 +91,7 @@ fn disks(world: &World, vm: u128) -> Disks {
 }
 
 #[test]
-fn a_volume_is_free_once_its_guest_has_given_it_back() {
+fn volume_is_free_once_its_guest_has_released_it() {
     let mut world = running(&[(1, 1), (2, 1), (3, 2)]);
     volume(&mut world, 1, None).unwrap();
     assert_eq!(world.state.used_on(id(1)).disk_mib, 0, "it lies nowhere yet");
@@ -110,19 +110,19 @@ fn a_volume_is_free_once_its_guest_has_given_it_back() {
     let operation = detach(&mut world, 1).unwrap();
     assert!(world.state.instance_of(id(1)).unwrap().fence > before, "late calls are refused");
     assert!(disks(&world, 1).volumes.is_empty());
-    // The guest does not give it back yet.
+    // The guest has not released the volume yet.
     report(&mut world, id(1), Observed::Running, 1);
     assert_eq!(attach(&mut world, 1, 2).unwrap_err().reason, Reason::VolumeInUse);
     assert_eq!(world.state.operations[&operation].status, Status::Running);
     report(&mut world, id(1), Observed::Running, 2);
     assert_eq!(world.state.operations[&operation].status, Status::Done);
-    // It is on that host for good.
+    // The volume is on host 1, so a VM on host 2 cannot attach it.
     assert_eq!(attach(&mut world, 1, 3).unwrap_err().reason, Reason::HostUnfit);
     attach(&mut world, 1, 2).unwrap();
 }
 
 #[test]
-fn a_volume_of_a_lost_host_is_nobodys() {
+fn volume_on_a_lost_host_stays_attached_until_confirm_dead() {
     let mut world = running(&[(1, 1)]);
     volume(&mut world, 1, None).unwrap();
     attach(&mut world, 1, 1).unwrap();
@@ -135,14 +135,14 @@ fn a_volume_of_a_lost_host_is_nobodys() {
     world.admin(Command::Host(confirm)).unwrap();
     assert_eq!(world.state.operations[&operation].status, Status::Done);
     assert_eq!(world.state.volumes[&id(1)].attached, None);
-    // Its disks are lost, and the VM may start elsewhere.
+    // With the volume detached, the VM may be set to rebuild on another host.
     let patch = SpecPatch { failover: Some(Failover::Rebuild), ..SpecPatch::default() };
     let update = VmCommand::Update { vm: id(1), patch: Box::new(patch), etag: None };
     world.admin(Command::Vm(update)).unwrap();
 }
 
 #[test]
-fn volumes_stay_when_their_vm_goes_unless_they_are_to_go_with_it() {
+fn volumes_outlive_their_vm_unless_marked_for_deletion_with_it() {
     let mut world = running(&[(1, 1)]);
     for n in [1, 6] {
         volume(&mut world, n, None).unwrap();
@@ -159,7 +159,7 @@ fn volumes_stay_when_their_vm_goes_unless_they_are_to_go_with_it() {
     assert!(going.deleting);
     let to_remove = |world: &World, host| world.state.files_to_remove(id(host)).count();
     assert_eq!((to_remove(&world, 1), to_remove(&world, 2)), (1, 0));
-    // A name is free at once, and the space once the files are gone.
+    // The name is free at once, the space only after the files are removed.
     assert!(world.state.volume_named(&name("default"), &name("data6")).is_none());
     assert_eq!(world.state.used_on(id(1)).disk_mib, 20);
     let removed = VolumeCommand::Removed([1, 6].map(|n| (Whose::Volume(id(n)), 0)).into());
@@ -169,7 +169,7 @@ fn volumes_stay_when_their_vm_goes_unless_they_are_to_go_with_it() {
 }
 
 #[test]
-fn what_cannot_work_is_refused_with_what_to_do() {
+fn invalid_volume_commands_are_refused_with_advice() {
     let mut world = running(&[(1, 1), (2, 2)]);
     let check = |refused: Rejected, reason: Reason, words: &str| {
         assert_eq!(refused.reason, reason, "{refused}");
@@ -193,7 +193,7 @@ fn what_cannot_work_is_refused_with_what_to_do() {
     let refused = world.admin(Command::Volume(smaller)).unwrap_err();
     check(refused, Reason::Invalid, "never shrinks");
 
-    // The host of the second cannot do it.
+    // The second VM's host supports neither volumes nor snapshots.
     let (fence, lacks) = (world.state.hosts[&id(2)].fence, [Capability::Disks].into());
     world.node(Command::Host(HostCommand::Capabilities { host: id(2), fence, lacks })).unwrap();
     check(snapshot(&mut world, 2, "a").unwrap_err(), Reason::HostUnfit, "nor take snapshots");
@@ -234,7 +234,7 @@ pub fn roll_back(world: &mut World, vm: u128, called: &str) -> Result<OperationI
 }
 
 #[test]
-fn a_way_back_ends_the_guest_and_keeps_what_it_replaces_for_a_day() {
+fn rollback_kills_the_guest_and_keeps_the_replaced_data_for_a_day() {
     let mut world = running(&[(1, 1)]);
     snapshot(&mut world, 1, "before").unwrap();
     assert_eq!(roll_back(&mut world, 1, "before").unwrap_err().reason, Reason::VmBusy);
@@ -258,9 +258,9 @@ fn a_way_back_ends_the_guest_and_keeps_what_it_replaces_for_a_day() {
     assert_eq!(left, ["before"]);
 }
 
-/// What is broken may crash at each start, and would wait longer each time.
+/// A broken guest may crash at every start, with a longer restart delay each time.
 #[test]
-fn a_way_back_does_not_wait_for_the_next_restart() {
+fn rollback_skips_the_restart_delay() {
     let mut world = running(&[(1, 1)]);
     snapshot(&mut world, 1, "before").unwrap();
     report(&mut world, id(1), Observed::Running, 1);
@@ -271,7 +271,7 @@ fn a_way_back_does_not_wait_for_the_next_restart() {
 }
 
 #[test]
-fn a_clone_holds_its_snapshot_until_it_is_made() {
+fn snapshot_cannot_be_deleted_until_its_clone_is_created() {
     let mut world = running(&[(1, 1)]);
     snapshot(&mut world, 1, "gold").unwrap();
     report(&mut world, id(1), Observed::Running, 1);
@@ -287,7 +287,7 @@ fn a_clone_holds_its_snapshot_until_it_is_made() {
     let rebuilt = VmSpec { failover: Failover::Rebuild, ..spec() };
     let refused = world.admin(Command::Vm(clone(rebuilt))).unwrap_err();
     assert!(refused.message.contains("spec.failover"), "{refused}");
-    // Its project has another image of that name since.
+    // After the snapshot, the project gets its own image with the same name.
     let (image, called, project) = (id(2), name("tiny"), Some(name("default")));
     world
         .admin(Command::Image(ImageCommand::Create {
@@ -314,7 +314,7 @@ fn a_clone_holds_its_snapshot_until_it_is_made() {
     world.admin(delete()).unwrap();
 }
 
-/// A disk as a host keeps it: of each layer the one below, and what was written to it last.
+/// A model of a disk on a host: for each layer, its backing layer and the last value written to it.
 #[derive(Default)]
 struct Stack(BTreeMap<Layer, (Option<Layer>, Option<u32>)>);
 
@@ -333,7 +333,7 @@ impl Stack {
         self.0.get_mut(&top).unwrap().1 = Some(number);
     }
 
-    /// Does what is wanted, as `drivers::Reconfigure` says.
+    /// Applies the desired disk state, as `drivers::Reconfigure` specifies.
     fn reconfigure(&mut self, wanted: &Disks) {
         for layer in &wanted.kept {
             if *layer > self.top() {
@@ -348,7 +348,7 @@ impl Stack {
         while self.merge(wanted) {}
     }
 
-    /// Merges one layer into the one below it, or drops one that nobody needs.
+    /// Merges one layer into its backing layer, or drops an unused one. Returns whether anything changed.
     fn merge(&mut self, wanted: &Disks) -> bool {
         let top = self.top();
         let above = |stack: &Stack, layer| {
@@ -381,8 +381,8 @@ impl Stack {
 proptest! {
     #![proptest_config(ProptestConfig { cases: 64, ..ProptestConfig::default() })]
 
-    /// Whatever is snapshotted, rolled back, deleted and merged in whatever order: each snapshot has what was written when
-    /// it was taken, and the guest finds what it wrote last.
+    /// After any sequence of snapshots, rollbacks, deletions and merges, each snapshot has the data from when it was
+    /// taken, and the guest reads what it wrote last.
     #[test]
     fn snapshots_keep_what_was_written(steps in prop::collection::vec((0_u8..4, 0_usize..4), 1..40)) {
         let mut world = running(&[(1, 1)]);
@@ -414,7 +414,7 @@ proptest! {
             let wanted = disks(&world, 1);
             stack.reconfigure(&wanted);
             report(&mut world, id(1), Observed::Running, wanted.changes);
-            // Now that the way back is gone, the rest is merged.
+            // The rollback is complete, so the remaining layers can be merged.
             stack.reconfigure(&disks(&world, 1));
             prop_assert_eq!(stack.content(stack.top()), now);
             for row in world.state.snapshots_of(id(1)) {

@@ -1,5 +1,5 @@
-//! The encoding is a promise: what one release wrote, every later one reads. The golden bytes are
-//! committed; a change of them is a change of the protocol and needs a new protocol version.
+//! The encoding is stable: every later release reads what an earlier one wrote. The golden bytes are committed, and
+//! changing them needs a new protocol version.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -17,7 +17,7 @@ use novacron_domain::{
 
 use crate::{sample::commands, world::id};
 
-/// `vm.create`, of the noun's variant and the command's.
+/// The name of a command, such as `vm.create`, from its two enum variants.
 fn name_of(command: &Command) -> String {
     let shown = format!("{command:?}");
     let mut words = shown.split(|c: char| !c.is_alphanumeric());
@@ -55,7 +55,7 @@ fn golden_commands() {
     insta::assert_snapshot!(golden);
 }
 
-/// The variants of the command enum, or of a noun's: the decoder lists them when it meets one that it does not know.
+/// The variants of `Command`, or of one resource's commands. Taken from the decoder's error about an unknown variant.
 fn variants(noun: Option<&str>) -> Vec<String> {
     let unknown = BTreeMap::from([("?", ())]);
     let bytes = match noun {
@@ -78,9 +78,9 @@ fn no_command_lacks_its_golden_bytes() {
     assert!(missing.is_empty(), "add one of each to sample.rs: {missing:?}");
 }
 
-/// A program that meets what it does not know stops: it never skips a part.
+/// The decoder fails on unknown data and never skips it.
 #[test]
-fn the_unknown_is_an_error() {
+fn unknown_fields_and_variants_are_errors() {
     #[derive(serde::Serialize)]
     struct Newer {
         vm: novacron_domain::id::VmId,
@@ -116,7 +116,7 @@ fn the_unknown_is_an_error() {
 
 /// A field that an older release did not write takes its default.
 #[test]
-fn the_missing_is_the_default() {
+fn missing_field_takes_its_default() {
     #[derive(serde::Serialize)]
     struct Older {
         at_ms: u64,
@@ -129,9 +129,9 @@ fn the_missing_is_the_default() {
     assert_eq!(decode::<Envelope>(&encode(&older)).unwrap().request, None);
 }
 
-/// Nothing that arrives as bytes may panic or eat memory, however it is bent.
+/// Corrupt input must not cause a panic or a huge allocation.
 #[test]
-fn bent_bytes_are_refused() {
+fn corrupt_bytes_do_not_panic_and_truncated_ones_are_refused() {
     for command in commands() {
         let bytes = encode(&envelope(command));
         for at in 0..bytes.len() {

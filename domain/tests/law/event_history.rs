@@ -1,4 +1,4 @@
-//! The past is reconstructed from events as it was, or marked as unknown.
+//! Past states are reconstructed from events exactly, or marked as unknown.
 
 use std::sync::Arc;
 

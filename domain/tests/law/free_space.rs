@@ -18,7 +18,7 @@ fn with_disk(size_mib: u32) -> VmSpec {
     VmSpec { disks: vec![Disk { size_mib }], ..spec() }
 }
 
-/// Each of these takes 10 MiB more of the host.
+/// Requests 10 MiB more on the host, in one of three ways.
 fn grow(world: &mut World, what: &str) -> Result<(), Rejected> {
     let command = match what {
         "VM disk" => {

@@ -1,4 +1,4 @@
-//! Of what was removed an event still tells the project, so that nobody else is told of it.
+//! The event of a deletion keeps the row's project, so that other projects do not receive it.
 
 use novacron_domain::{
     envelope::Command, image::ImageCommand, project::ProjectCommand, vm::VmCommand,
@@ -6,7 +6,7 @@ use novacron_domain::{
 
 use crate::world::{World, id, name, spec};
 
-/// A VM and an image come and go; the projects of what the events delete, in their order.
+/// Creates and deletes a VM and an image. Returns the project of each deleted row in the events, in order.
 fn deleted(protocol: u32) -> Vec<String> {
     let mut world = World::speaking(protocol);
     let (vm, image, project) = (id(100), id(100), name("red"));
@@ -45,8 +45,8 @@ fn deleted(protocol: u32) -> Vec<String> {
 }
 
 #[test]
-fn an_event_tells_whose_the_deleted_was() {
+fn deletion_event_has_the_project_of_the_row() {
     assert_eq!(deleted(5), ["red", "red"]);
-    // Nodes of the first release have no place for it.
+    // Protocol 4 has no field for the project.
     assert_eq!(deleted(4), ["", ""]);
 }

@@ -1,4 +1,4 @@
-//! What a guest is made of: its CPU, the addresses of its cards, its seed; and where it is reached.
+//! A guest's CPU model, MAC addresses, cloud-init seed and IP addresses.
 
 use std::net::IpAddr;
 
@@ -45,7 +45,7 @@ fn tell(world: &mut World, n: u128, own: &str, models: &[&str]) -> Result<(), Re
     world.node(Command::Host(HostCommand::Cpus { host: id(n), fence, cpus })).map(drop)
 }
 
-/// Where the VM is put, if it may be there.
+/// Proposes a placement and returns whether it was accepted.
 fn place(world: &mut World, vm: VmId, host: HostId) -> bool {
     let place = Place { vm, instance: id(300 + u128::from(world.state.index)), host };
     world.node(Command::Instance(InstanceCommand::Place(vec![place]))).unwrap();
@@ -61,7 +61,7 @@ fn report(world: &mut World, vm: VmId, observed: Observed) {
 }
 
 #[test]
-fn the_log_gives_out_addresses_and_those_of_old_stay() {
+fn mac_addresses_are_unique_and_survive_an_upgrade() {
     let card = || Nic { network: Network::Nat };
     let with = |count| VmSpec { nics: vec![card(); count], ..spec() };
     let mut world = World::speaking(PROTOCOL_OLDEST);
@@ -79,14 +79,14 @@ fn the_log_gives_out_addresses_and_those_of_old_stay() {
     all.sort();
     all.dedup();
     assert_eq!(all.len(), 5, "no two have the same: {all:?}");
-    // What changes something else changes no address.
+    // An unrelated update keeps the MAC addresses.
     let before = vm(&world, 2).macs.clone();
     change(&mut world, 2, VmSpec { memory_mib: 300, ..with(2) }).unwrap();
     assert_eq!(vm(&world, 2).macs, before);
 }
 
 #[test]
-fn a_guest_goes_where_its_cpu_is() {
+fn placement_requires_the_cpu_model() {
     let with = |cpu: &str| VmSpec { cpu: cpu.to_owned(), ..spec() };
     let mut world = World::new();
     create(&mut world, 1, spec()).unwrap();
@@ -106,7 +106,7 @@ fn a_guest_goes_where_its_cpu_is() {
             assert_eq!(place(&mut world, id(n), id(host)), may, "{cpu:?} on {host}");
         }
     }
-    // It may not get one that its host does not have.
+    // An update to a CPU model that the host lacks is refused.
     let refused = change(&mut world, 1, with("x86-64-v3")).unwrap_err();
     assert_eq!(refused.reason, Reason::HostUnfit);
     assert!(refused.message.contains("h1, which is without CPU x86-64-v3"), "{refused}");
@@ -116,7 +116,7 @@ fn a_guest_goes_where_its_cpu_is() {
 }
 
 #[test]
-fn a_guest_goes_where_its_firmware_and_tpm_are() {
+fn placement_requires_the_firmware_and_tpm() {
     let mut world = World::new();
     for (n, lacks) in [(1, Capability::Uefi), (2, Capability::Tpm)] {
         let (host, fence) = (id(n), world.state.hosts[&id(n)].fence);
@@ -135,7 +135,7 @@ fn a_guest_goes_where_its_firmware_and_tpm_are() {
 }
 
 #[test]
-fn what_no_machine_has_together_is_refused() {
+fn incompatible_hardware_options_are_refused() {
     let disks = |count| vec![Disk { size_mib: 1 }; count];
     let sata = |count| VmSpec { disk_bus: DiskBus::Sata, disks: disks(count), ..spec() };
     let pool = Some(name("shared"));
@@ -157,9 +157,9 @@ fn what_no_machine_has_together_is_refused() {
     }
 }
 
-/// All that a host has is only on one that has the same.
+/// A guest with the CPU model `host` migrates only to a host with the same CPU.
 #[test]
-fn a_guest_with_its_hosts_cpu_moves_to_its_like() {
+fn guest_with_host_cpu_migrates_only_to_the_same_cpu() {
     for (own, may) in [("a", true), ("b", false)] {
         let mut world = World::new();
         tell(&mut world, 1, "a", &["x86-64-v2"]).unwrap();
@@ -179,7 +179,7 @@ fn a_guest_with_its_hosts_cpu_moves_to_its_like() {
 }
 
 #[test]
-fn it_is_known_where_a_guest_is_reached_while_there_is_one() {
+fn ip_addresses_are_kept_only_while_the_guest_runs() {
     let mut world = World::new();
     create(&mut world, 1, spec()).unwrap();
     place(&mut world, id(1), id(1));
@@ -202,7 +202,7 @@ fn it_is_known_where_a_guest_is_reached_while_there_is_one() {
     assert!(world.state.instance_of(id(1)).unwrap().addresses.is_empty());
 }
 
-/// What an older node would stop at is named.
+/// A command with a field that older nodes cannot decode requires protocol 5.
 #[test]
 fn new_fields_wait_for_their_protocol() {
     let packed: &[u8] = &[0x1f, 0x8b, 0, 0xff];

@@ -1,9 +1,10 @@
-//! Long histories at random.
+//! Long random histories.
 //!
-//! What entries do at a protocol they do for ever. The hash of a history covers every row that an entry has changed. A line
-//! of the snapshot that changes at protocol 4 or 5 means that nodes with an older program would come apart from this one.
+//! The effect of an entry at a given protocol must never change. A history's hash covers every row that an entry
+//! changed. If a line of the snapshot changes for protocol 4 or 5, nodes of an older release would diverge from this
+//! one.
 //!
-//! More of them: `HISTORY_SEEDS=300 HISTORY_STEPS=600 scripts/cargo-all test --test law history::`
+//! To run more: `HISTORY_SEEDS=300 HISTORY_STEPS=600 scripts/cargo-all test --test law history::`
 
 use std::{collections::BTreeMap, fmt::Write as _};
 
@@ -50,7 +51,7 @@ fn what_long_histories_do_stays() {
     }
 }
 
-/// Each third cluster begins at the oldest protocol and is upgraded on the way.
+/// Every third cluster starts at the oldest protocol and is upgraded halfway.
 #[test]
 fn invariants_hold_whatever_happens() {
     let (seeds, steps) = (number("HISTORY_SEEDS", 12), number("HISTORY_STEPS", 600));

@@ -1,4 +1,4 @@
-//! Hosts: how their rows are stored, what their silence means, and what they can do.
+//! Hosts: the encoding of their rows, expired leases, and capabilities.
 
 use std::fmt::Write as _;
 
@@ -36,7 +36,7 @@ fn place(vm: u128, host: u128) -> Command {
     Command::Instance(InstanceCommand::Place(vec![place]))
 }
 
-/// A host that came back with less than its VMs take.
+/// The grant of a host that has rebooted with less memory than its VMs need.
 fn smaller(n: u128) -> Command {
     let Command::Host(HostCommand::Grant(whole)) = grant(n) else { panic!("no grant") };
     let capacity = Capacity { memory_mib: 128, ..whole.capacity };
@@ -51,7 +51,7 @@ fn smaller(n: u128) -> Command {
     })))
 }
 
-/// Older nodes read these bytes, and the hash of the history is made of them.
+/// Older nodes read these bytes, and the history's hash covers them.
 #[test]
 fn rows_of_machines_keep_their_bytes() {
     let mut world = World::speaking(5);
@@ -108,7 +108,7 @@ fn rows_of_machines_keep_their_bytes() {
     insta::assert_snapshot!(golden);
 }
 
-/// A VM that runs on a host.
+/// Creates a VM, places it on the host and reports it as running.
 fn run(world: &mut World, vm: u128, host: u128) {
     world.admin(create(vm)).unwrap();
     world.node(place(vm, host)).unwrap();
@@ -120,7 +120,7 @@ fn run(world: &mut World, vm: u128, host: u128) {
 }
 
 #[test]
-fn what_silence_means_follows_from_what_a_host_is() {
+fn expired_lease_makes_a_machine_lost_and_a_zone_unattended() {
     let cases = [
         (false, Status::Lost, Phase::Unknown, false),
         (true, Status::Unattended, Phase::Running, true),
@@ -141,7 +141,7 @@ fn what_silence_means_follows_from_what_a_host_is() {
         world.admin(create_as(2, renting(10_000))).unwrap();
         world.node(place(2, 1)).unwrap();
         assert_eq!(world.state.instance_of(id(2)).is_some(), takes);
-        // Whoever takes it up next changes nothing of what it is.
+        // A grant to another node does not change the host's kind.
         let second = Node { id: 2, name: name("n2"), ..Node::clone(&world.state.nodes[&1]) };
         world.state.nodes.insert(2, second.into());
         world.apply(Principal::Node(2), None, grant(1)).reply.unwrap();
@@ -154,9 +154,9 @@ fn what_silence_means_follows_from_what_a_host_is() {
     }
 }
 
-/// Another node takes over its zones, once nothing that it has begun there can still happen.
+/// Another node takes over the zones once no call of the removed node can still take effect.
 #[test]
-fn a_node_goes_that_drives_nothing_but_zones() {
+fn node_that_drives_only_zones_can_be_removed() {
     for is_rented in [false, true] {
         let mut world = World::new();
         run(&mut world, 1, 1);
@@ -180,7 +180,7 @@ fn a_node_goes_that_drives_nothing_but_zones() {
 }
 
 #[test]
-fn nobody_confirms_that_a_zone_is_off() {
+fn zone_cannot_be_confirmed_dead() {
     let mut world = World::new();
     world.rent(1);
     world.tick(3_600_000);
@@ -196,7 +196,7 @@ fn migrate(world: &mut World, to: Option<u128>) -> Result<(), Rejected> {
     world.admin(Command::Vm(migrate)).map(drop)
 }
 
-/// The first host and the third run the simulator, the second runs libvirt; a VM is on the first.
+/// Hosts 1 and 3 run the simulator, and host 2 runs libvirt. A VM runs on host 1.
 fn mixed(protocol: u32) -> World {
     let mut world = World::speaking(protocol);
     let Command::Host(HostCommand::Grant(second)) = grant(2) else { panic!("no grant") };
@@ -207,8 +207,8 @@ fn mixed(protocol: u32) -> World {
 }
 
 #[test]
-fn a_vm_moves_between_hosts_of_one_driver() {
-    // What was accepted at a protocol stays accepted at it.
+fn migration_requires_the_same_driver() {
+    // Protocol 4 accepted another driver, and must keep doing so.
     for (protocol, to_other) in [(4, true), (5, false)] {
         let mut world = mixed(protocol);
         match migrate(&mut world, Some(2)) {
@@ -231,12 +231,12 @@ fn a_vm_moves_between_hosts_of_one_driver() {
 }
 
 #[test]
-fn what_a_driver_cannot_do_is_refused_at_once() {
+fn command_that_needs_a_missing_capability_is_refused() {
     let no_pause = "the driver of host h1 (simulator) cannot pause VMs; stop the VM instead";
     let no_way =
         "the driver of host h1 (simulator) cannot migrate VMs; recreate the VM on another host";
     let no_target = "host h3 cannot run VM vm1: unable to migrate VMs";
-    // The host, what its driver lacks, and what is said to a pause and to a migration to the third host.
+    // The host, the capabilities that it lacks, and the errors for a pause and for a migration to host 3.
     let cases = [
         (1, vec![], "", ""),
         (1, vec![Capability::Pause], no_pause, ""),

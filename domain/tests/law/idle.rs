@@ -1,4 +1,4 @@
-//! Time that goes on while nothing happens. The actors of a node sleep until there is an event.
+//! An idle cluster emits no events, so the actors of its nodes can sleep.
 
 use novacron_domain::{
     envelope::Command,
@@ -8,7 +8,7 @@ use novacron_domain::{
 
 use crate::world::{World, health};
 
-/// A second of a cluster that has nothing to do: all leases are renewed, a node reports its health, time goes on.
+/// Simulates one idle second: lease renewals, a health report and a tick.
 fn second(world: &mut World) {
     let leases = world.state.leases.iter().map(|(host, lease)| (*host, lease.fence));
     let renew = HostCommand::Renew(leases.collect());
@@ -26,7 +26,7 @@ fn second(world: &mut World) {
 }
 
 #[test]
-fn nothing_that_only_lets_time_go_on_is_an_event() {
+fn renewals_health_reports_and_ticks_emit_no_events() {
     for protocol in [4, 5] {
         let mut world = World::speaking(protocol);
         second(&mut world);

@@ -1,4 +1,4 @@
-//! How large the disk of an image is, and what follows from it for VMs and their hosts.
+//! The disk size of an image, and its effect on VMs and on their hosts' capacity.
 
 use novacron_domain::{
     envelope::Command,
@@ -13,7 +13,7 @@ use novacron_domain::{
 
 use crate::world::{World, id, name, spec};
 
-/// A world with an image whose disk has so many MiB; 0 for one that nobody has measured.
+/// A cluster with an image whose disk has this size. 0: not measured yet.
 fn world(disk_mib: u32) -> World {
     let mut world = World::new();
     let image = ImageCommand::Create {
@@ -42,7 +42,7 @@ fn create(world: &mut World, n: u128, root_disk_mib: u32) -> Result<(), Rejected
     world.admin(Command::Vm(create)).map(drop)
 }
 
-/// Whether a VM comes to the first host.
+/// Proposes to place the VM on host 1 and returns whether it was accepted.
 fn place(world: &mut World, n: u128) -> bool {
     let row = Place { vm: id(n), instance: id(n), host: id(1) };
     world.node(Command::Instance(InstanceCommand::Place(vec![row]))).unwrap();
@@ -54,7 +54,7 @@ fn disk_used(world: &World) -> u64 {
 }
 
 #[test]
-fn a_root_disk_is_as_large_as_the_one_of_its_image() {
+fn root_disk_smaller_than_the_image_is_refused() {
     let mut world = world(48);
     for (n, (root_disk_mib, fits)) in (1..).zip([(0, true), (48, true), (90, true), (47, false)]) {
         let created = create(&mut world, n, root_disk_mib);
@@ -66,7 +66,7 @@ fn a_root_disk_is_as_large_as_the_one_of_its_image() {
     }
 }
 
-/// A host of the test has 10,000 MiB.
+/// Each test host has 10,000 MiB of disk.
 #[test]
 fn the_disk_of_an_image_is_counted() {
     let mut world = world(6_000);
@@ -78,23 +78,23 @@ fn the_disk_of_an_image_is_counted() {
 }
 
 #[test]
-fn vms_of_an_image_that_is_measured_late_are_counted_where_they_are() {
+fn existing_vms_are_recounted_when_their_image_is_measured() {
     let mut world = world(0);
     for n in 1..=300 {
-        // The last one says its size, and so it is counted already.
+        // The last VM has an explicit size, so it is already counted.
         create(&mut world, n, if n == 300 { 100 } else { 0 }).unwrap();
     }
     assert!(place(&mut world, 1) && place(&mut world, 2));
     assert_eq!(disk_used(&world), 0);
     let measured = ImageCommand::Measured { image: id(2), disk_mib: 6_000 };
-    // Some at a time, and then no more.
+    // Each entry updates a limited number of VMs. Once all are updated, it has no effect.
     for known in [0, 6_000, 6_000] {
         world.node(Command::Image(measured.clone())).unwrap();
         assert_eq!(world.state.images[&id(2)].disk_mib, known);
     }
     let counted = world.state.vms.values().filter(|vm| vm.needs().disk_mib == 6_000).count();
     assert_eq!((counted, disk_used(&world)), (299, 12_000));
-    // More is promised than there is: nothing comes, and what is there is not held up.
+    // The disk is now overcommitted: no new VM is placed, but existing VMs can still be updated.
     assert!(!place(&mut world, 3));
     let mut update = |patch: SpecPatch| {
         let update = VmCommand::Update { vm: id(1), patch: Box::new(patch), etag: None };
@@ -105,7 +105,7 @@ fn vms_of_an_image_that_is_measured_late_are_counted_where_they_are() {
     assert!(refused.unwrap_err().message.contains("enough free memory"));
 }
 
-/// What programs of protocol 4 cannot read is not proposed to them.
+/// Fields and label keys that protocol 4 cannot decode require protocol 5.
 #[test]
 fn new_fields_and_keys_wait_for_their_protocol() {
     let label = |key: &str| {

@@ -1,4 +1,4 @@
-//! What is forgotten when there is much of it, and what is not.
+//! Old operations are pruned when there are too many, but stuck ones are kept.
 
 use std::sync::Arc;
 
@@ -13,9 +13,9 @@ use novacron_domain::{
 
 use crate::world::{World, id, name, spec};
 
-/// A person may take up an operation that is stuck, however many others have ended since.
+/// A user can retry a stuck operation, however many others have ended since.
 #[test]
-fn what_is_stuck_is_kept() {
+fn stuck_operation_is_not_pruned() {
     let create = |n: u128| VmCommand::Create {
         vm: id(n),
         project: name("default"),
@@ -27,11 +27,11 @@ fn what_is_stuck_is_kept() {
     let stuck = id(1_000_001);
     let mut world = World::new();
     world.admin(Command::Vm(create(1))).unwrap();
-    // Nobody places it: its deadline passes.
+    // The VM is never placed, so the operation misses its deadline.
     world.tick(601_000);
     assert_eq!(world.state.operations[&stuck].status, Status::Stuck);
 
-    // Without the invariants, which take long.
+    // Skips the invariant checks, which are slow.
     let (mut applier, at_ms) = (Applier::new(world.state.clone()), world.now_ms);
     let mut apply = |command: VmCommand| {
         let (index, principal) = (applier.state().index + 1, Principal::Credential(id(1)));

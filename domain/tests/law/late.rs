@@ -1,4 +1,4 @@
-//! Disks of which a host does otherwise than it was asked: late, more than a backup knows, or not at all.
+//! Disk changes that a host completes late, after the backup that was restored, or never.
 
 use novacron_domain::{
     Applier,
@@ -24,7 +24,7 @@ use crate::{
 
 const KILLED: Observed = Observed::Stopped(Ended::Killed);
 
-/// The cluster goes on from this state, and its hosts come back.
+/// Recovers the cluster from its current state, and grants all hosts new leases.
 fn recover(world: &mut World) {
     let node = (*world.state.nodes[&1]).clone();
     let anew = Anew { node, epoch: 2, credentials: Vec::new(), tokens: Vec::new() };
@@ -36,13 +36,13 @@ fn status(world: &World, operation: OperationId) -> Status {
     world.state.operations[&operation].status
 }
 
-/// The host does all that was asked of the disks of the first VM.
+/// Reports that all requested disk changes of VM 1 are complete.
 fn do_all(world: &mut World, observed: Observed) {
     let changes = world.state.vms[&id(1)].changes;
     report(world, id(1), observed, changes);
 }
 
-/// The host fails until nobody waits any more.
+/// Reports failures until the operation has no retries left.
 fn fail(world: &mut World, observed: Observed) {
     for _ in 0..=10 {
         let row = world.state.instance_of(id(1)).unwrap().clone();
@@ -55,7 +55,7 @@ fn fail(world: &mut World, observed: Observed) {
 }
 
 #[test]
-fn what_was_done_after_a_backup_is_not_what_is_asked_for_now() {
+fn disk_changes_made_after_the_backup_do_not_complete_new_ones() {
     for all_was_done in [true, false] {
         let mut world = running(&[(1, 1)]);
         for n in [1, 2] {
@@ -83,7 +83,7 @@ fn what_was_done_after_a_backup_is_not_what_is_asked_for_now() {
 }
 
 #[test]
-fn a_guest_is_rebooted_however_often_it_was_after_a_backup() {
+fn reboots_made_after_the_backup_do_not_complete_a_new_one() {
     let mut world = running(&[(1, 1)]);
     let row = world.state.instance_of(id(1)).unwrap().clone();
     let report = Report::seen(row.id, row.fence, Observed::Running);
@@ -97,12 +97,12 @@ fn a_guest_is_rebooted_however_often_it_was_after_a_backup() {
 }
 
 #[test]
-fn what_a_late_way_back_replaces_is_kept_for_a_day_from_then_on() {
+fn late_rollback_keeps_the_replaced_data_for_a_full_day() {
     let mut world = running(&[(1, 1)]);
     snapshot(&mut world, 1, "before").unwrap();
     do_all(&mut world, Observed::Running);
     roll_back(&mut world, 1, "before").unwrap();
-    // Its host is cut off for days.
+    // The host is unreachable for five days.
     (0..5).for_each(|_| world.tick(limit::REPLACED_KEPT_MS));
     world.node(grant(1)).unwrap();
     do_all(&mut world, KILLED);
@@ -114,7 +114,7 @@ fn what_a_late_way_back_replaces_is_kept_for_a_day_from_then_on() {
 }
 
 #[test]
-fn a_way_back_cannot_be_abandoned_halfway() {
+fn unfinished_rollback_cannot_be_abandoned() {
     let mut world = running(&[(1, 1)]);
     snapshot(&mut world, 1, "before").unwrap();
     do_all(&mut world, Observed::Running);
@@ -131,7 +131,7 @@ fn a_way_back_cannot_be_abandoned_halfway() {
 }
 
 #[test]
-fn a_snapshot_that_is_not_taken_holds_nothing_up() {
+fn failed_or_superseded_snapshot_blocks_nothing() {
     type End = fn(&mut World);
     let fails: End = |world| fail(world, Observed::Running);
     let is_overtaken: End = |world| {
@@ -154,9 +154,9 @@ fn a_snapshot_that_is_not_taken_holds_nothing_up() {
     }
 }
 
-/// A driver looks for a pool by the name that it has on its own host.
+/// A driver finds a pool by the name that the pool has on its own host.
 #[test]
-fn a_pool_is_another_one_where_it_has_another_name() {
+fn pool_under_another_name_counts_as_another_pool() {
     let mut world = running(&[(1, 1), (2, 2)]);
     for (host, pool) in [(1, "quick"), (2, "fast")] {
         let (host, fence) = (id(host), world.state.hosts[&id(host)].fence);
@@ -176,7 +176,7 @@ fn a_pool_is_another_one_where_it_has_another_name() {
 }
 
 #[test]
-fn one_project_leaves_room_for_volumes_of_others() {
+fn project_gets_only_its_share_of_volumes() {
     let mut world = World::new();
     let create = CredentialCommand::Create {
         credential: id(9),
@@ -187,7 +187,7 @@ fn one_project_leaves_room_for_volumes_of_others() {
         expires_wall_ms: 0,
     };
     world.admin(Command::Credential(create)).unwrap();
-    // Without the invariants, which take long.
+    // Skips the invariant checks, which are slow.
     let (mut applier, at_ms) = (Applier::new(world.state.clone()), world.now_ms);
     let mut create = |author: u128, n: usize| {
         let (index, principal) = (applier.state().index + 1, Principal::Credential(id(author)));

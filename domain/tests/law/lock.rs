@@ -1,4 +1,4 @@
-//! Locks: who holds them, who is next, and what an owner may do whose time is over.
+//! Locks: holders, waiters, expiry and fences.
 
 use novacron_domain::{
     Fence,
@@ -32,14 +32,14 @@ fn release(world: &mut World, fence: Fence) -> Result<Outcome, Rejected> {
     world.admin(Command::Lock(LockCommand::Release { lock: key(), fence }))
 }
 
-/// Whose turn it is, and under which fence.
+/// The ticket and fence of the current holder.
 fn holder(world: &World) -> Option<(TicketId, Fence)> {
     let lock = world.state.locks.get(&key())?;
     Some((lock.holder.ticket, lock.holder.fence))
 }
 
 #[test]
-fn a_lock_goes_from_owner_to_owner_and_its_fence_grows() {
+fn lock_passes_to_each_waiter_with_a_higher_fence() {
     let mut world = World::new();
     acquire(&mut world, 1, 10_000, 0).unwrap();
     let (ticket, first) = holder(&world).unwrap();
@@ -49,7 +49,7 @@ fn a_lock_goes_from_owner_to_owner_and_its_fence_grows() {
         acquire(&mut world, waiter, 10_000, 60_000).unwrap();
     }
 
-    // A renewal lengthens it; without one it passes to who asked first.
+    // A renewal extends the lock. On expiry it passes to the first waiter.
     world.now_ms += 9_000;
     renew(&mut world, first).unwrap();
     world.tick(9_000);
@@ -59,7 +59,7 @@ fn a_lock_goes_from_owner_to_owner_and_its_fence_grows() {
     assert_eq!(ticket, id(3));
     assert!(second > first);
 
-    // What the old owner asks for is refused, however late it finds out.
+    // The previous holder can neither renew nor release it.
     assert_eq!(renew(&mut world, first).unwrap_err().reason, Reason::Fenced);
     assert_eq!(release(&mut world, first).unwrap_err().reason, Reason::Fenced);
     assert_eq!(holder(&world).unwrap(), (id(3), second));
@@ -68,7 +68,7 @@ fn a_lock_goes_from_owner_to_owner_and_its_fence_grows() {
     let (ticket, third) = holder(&world).unwrap();
     assert_eq!(ticket, id(4));
     assert!(third > second);
-    // Time decides even before a tick has come.
+    // An expired lock cannot be renewed, even before the next tick.
     world.now_ms += 10_001;
     assert_eq!(renew(&mut world, third).unwrap_err().reason, Reason::Fenced);
     world.tick(0);
@@ -80,7 +80,7 @@ fn a_lock_goes_from_owner_to_owner_and_its_fence_grows() {
 }
 
 #[test]
-fn who_has_waited_long_enough_is_passed_over() {
+fn waiter_that_timed_out_is_skipped() {
     let mut world = World::new();
     acquire(&mut world, 1, 20_000, 0).unwrap();
     acquire(&mut world, 2, 10_000, 5_000).unwrap();
@@ -92,7 +92,7 @@ fn who_has_waited_long_enough_is_passed_over() {
 }
 
 #[test]
-fn what_makes_no_sense_is_refused_with_every_field() {
+fn refusal_lists_every_invalid_field() {
     let mut world = World::new();
     let lock = LockCommand::Acquire {
         lock: key(),

@@ -1,4 +1,4 @@
-//! What follows from the record of a rented machine: its price, its reboots, and the types that it can get.
+//! The record of a rented machine determines its price, how it reboots, and the types that it can change to.
 
 use std::sync::Arc;
 
@@ -41,9 +41,10 @@ fn cost(world: &World) -> u64 {
 }
 
 #[test]
-fn a_machine_that_turns_up_counts_again() {
+fn missing_machine_that_reappears_is_counted_again() {
     use novacron_domain::instance::Ended::Crashed;
-    // The protocol in which it was lost, how it is seen, and what it costs after the list price has doubled.
+    // The protocol when the machine went missing, its observed state and phase when it is found, and its price after
+    // the list price has doubled.
     for (protocol, observed, phase, price) in [
         (6, Observed::Running, Phase::Running, 10_000),
         (6, Observed::Stopped(Crashed), Phase::Stopped, 10_000),
@@ -85,7 +86,7 @@ fn a_reboot_stops_the_machine_only_if_the_provider_cannot_do_it() {
 
 #[test]
 fn a_new_type_must_hold_the_machines_disk() {
-    // The disk of each type for each of its CPUs, that of the machine, and the type after a change from 2 CPUs to 1.
+    // The types' disk size per CPU, the machine's disk size, and the type after a resize from 2 CPUs to 1.
     for (per_cpu_mib, disk_mib, expected) in [
         (100, 0, Some("m1 0.01/h")),
         (100, 100, Some("m1 0.01/h")),

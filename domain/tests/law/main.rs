@@ -1,4 +1,4 @@
-//! The law, tested from outside: golden encodings, transition tables, transcripts and properties.
+//! Black-box tests of the state machine: golden encodings, transition tables, transcripts and properties.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test that cannot go on fails")]
 #![allow(clippy::wildcard_enum_match_arm, reason = "tests pick the variants they are about")]
 

@@ -1,4 +1,4 @@
-//! Members: whose disk counts, and who may be removed.
+//! Cluster members: stale reports of full disks, removal of voters, and clock skew.
 
 use std::collections::BTreeSet;
 
@@ -23,7 +23,7 @@ fn grow(world: &mut World) -> Option<Reason> {
 }
 
 #[test]
-fn the_last_words_of_a_dead_node_do_not_refuse_growth_for_ever() {
+fn stale_report_of_a_full_disk_stops_blocking_growth() {
     for (protocol, later) in [(PROTOCOL_OLDEST, Some(Reason::DiskFull)), (5, None)] {
         let mut world = World::speaking(protocol);
         let condition =
@@ -54,21 +54,21 @@ fn a_voter_that_is_needed_is_not_removed() {
     assert!(refused.message.contains("the last node"), "{refused}");
 }
 
-/// A leader's clock, what nodes said that theirs show, and the wall time of its entries.
+/// Each case has the leader's clock, the clocks that nodes reported, and the wall time of the leader's entries.
 #[test]
-fn a_clock_that_most_nodes_contradict_is_not_believed() {
+fn leader_clock_is_clamped_to_that_of_the_majority() {
     const NOW: u64 = 1_800_000_000_000;
     const DAY: u64 = 86_400_000;
     const MOST: u64 = limit::CLOCK_SKEW_MS_MAX;
     let table: [(u64, &[u64], u64); 7] = [
-        // Nobody has said anything, or too few have.
+        // Too few nodes have reported their clocks.
         (NOW + DAY, &[], NOW + DAY),
         (NOW, &[NOW + DAY], NOW),
-        // Small differences are nobody's business.
+        // A small skew is tolerated.
         (NOW + 900, &[NOW, NOW, NOW], NOW + 900),
         (NOW + DAY, &[NOW + DAY, NOW, NOW], NOW + MOST),
         (NOW - DAY, &[NOW - DAY, NOW, NOW + 5], NOW - MOST),
-        // Of two, either may be right.
+        // With two nodes, either clock may be right.
         (NOW + DAY, &[NOW + DAY, NOW], NOW + DAY),
         (NOW + 2 * DAY, &[NOW + DAY, NOW], NOW + DAY + MOST),
     ];
@@ -94,7 +94,7 @@ fn a_clock_that_most_nodes_contradict_is_not_believed() {
         }
         let state = &world.state;
         assert_eq!(state.wall_ms(state.now_ms, own), expected, "{own} and {told:?}");
-        // Lease time goes on, and so do clocks.
+        // The reported clocks advance with lease time.
         assert_eq!(state.wall_ms(state.now_ms + 70, own + 70), expected + 70);
     }
 }

@@ -1,6 +1,5 @@
-//! A migration in a world that falls apart: hosts whose calls come late, are lost or repeated, whose
-//! guests crash and whose copies end at any moment. Whatever happens, one guest executes at most, none
-//! of a VM that is stopped, and the state ends up knowing where.
+//! Migrations under faults: driver calls are late, lost or repeated, guests crash, and copies end at any moment. At
+//! most one guest executes, none if the VM is stopped, and the state eventually records its host.
 
 use novacron_domain::{
     Fence,
@@ -20,35 +19,35 @@ use proptest::prelude::*;
 
 use crate::world::{World, grant, id, name, spec};
 
-/// What there really is of the VM on a host.
+/// The VM's actual state on a host.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Real {
     Nothing,
     /// Disks and no guest.
     Disks,
-    /// A guest; the number grows with each life of it, and when it goes on without its copy.
+    /// A guest. `life` grows with each boot, and whenever the guest resumes after it was copied.
     Guest {
         life: u32,
         executes: bool,
     },
-    /// A guest of which not all has come.
+    /// A guest that is still being received.
     Coming,
-    /// A guest that has come, and stands still.
+    /// A guest that was received completely and is paused.
     Arrived {
         life: u32,
     },
-    /// A guest ended here.
+    /// The guest has terminated.
     Ended,
-    /// A guest has left, and its disks have not.
+    /// The guest has migrated away, and its disks remain.
     Left,
 }
 
-/// A call that a host has made up its mind to make, and has not made.
+/// A driver call that a host has decided on but not made yet.
 #[derive(Clone, Debug)]
 struct Call {
     action: Action,
     fence: Fence,
-    /// The lease under which the host made up its mind.
+    /// The fence of the host's lease when it decided.
     lease: Fence,
 }
 
@@ -58,29 +57,29 @@ struct Host {
     real: Real,
     fence: Fence,
     calls: Vec<Call>,
-    /// The lease under which its guard lets guests run.
+    /// The lease under which the guard lets guests run. `None` after the guard has killed them.
     held: Option<Fence>,
 }
 
-/// Two hosts, a VM, and a copy that may be under way.
+/// Two hosts, a VM, and the copy in progress, if any.
 struct Machines {
     world: World,
     vm: VmId,
     hosts: [Host; 2],
-    /// From which host a copy is under way.
+    /// The source of the copy in progress.
     copying: Option<usize>,
-    /// At which host the hypervisor has yet to hear that the guest has arrived.
+    /// The source whose hypervisor does not know yet that the guest has arrived.
     ending: Option<usize>,
     lives: u32,
     boots: u32,
     crashes: u32,
-    /// Whether the hosts have guards; without, the VM is never made anew elsewhere, though it may be.
+    /// Whether the hosts have guards. Without them the VM never fails over, although its spec allows it.
     guarded: bool,
-    /// Whether the VM is stopped: what is copied are its disks, and no guest ever executes.
+    /// Whether the VM is stopped: only its disks are copied, and no guest executes.
     stopped: bool,
-    /// The life that executed last.
+    /// The `life` of the guest that executed last.
     last: u32,
-    /// At which hosts the guest shows no sign of life.
+    /// For each host, whether the guest fails its liveness check there.
     silent: [bool; 2],
 }
 
@@ -138,7 +137,7 @@ impl Machines {
         machines
     }
 
-    /// A VM that has run on the first of two hosts, and is stopped.
+    /// A stopped VM that has run on the first of two hosts.
     fn stopped(guarded: bool) -> Machines {
         let mut machines = Machines::of(guarded);
         let stop = VmCommand::Stop { vm: machines.vm, force: true, operation: id(53) };
@@ -156,7 +155,7 @@ impl Machines {
         (0..2).filter(|n| runs(&self.hosts[*n])).collect()
     }
 
-    /// A host makes up its mind.
+    /// Queues the host's next action as a call.
     fn decide(&mut self, n: usize) {
         let state = &self.world.state;
         let Some(instance) = state.instance_on(self.vm, self.hosts[n].id) else { return };
@@ -167,7 +166,7 @@ impl Machines {
         }
     }
 
-    /// A host makes one of its calls, maybe much too late, and reports what it sees.
+    /// Makes one of the host's queued calls, which may be stale, and reports the result if `heard`.
     fn act(&mut self, n: usize, pick: usize, heard: bool) {
         if self.hosts[n].calls.is_empty() {
             return;
@@ -180,7 +179,7 @@ impl Machines {
         }
     }
 
-    /// What the driver does: it refuses what is older than what it has seen.
+    /// Models the driver, which refuses a fence lower than the highest that it has seen.
     fn execute(&mut self, n: usize, call: &Call) -> Result<(), &'static str> {
         if call.fence < self.hosts[n].fence {
             return Err("fenced");
@@ -192,7 +191,7 @@ impl Machines {
         }
         let real = self.hosts[n].real;
         self.hosts[n].real = match (call.action, real) {
-            // The disks of a VM that is stopped are as its guest left them.
+            // A stopped VM's disks keep the data that its guest wrote.
             (Action::Prepare, Real::Left) if self.stopped => Real::Ended,
             (Action::Prepare, Real::Nothing | Real::Left) | (Action::Receive, Real::Nothing) => {
                 Real::Disks
@@ -210,7 +209,7 @@ impl Machines {
                 match (self.copying, target.real) {
                     (Some(from), _) if from == n => {}
                     _ if self.ending == Some(n) => return Err("the copy is ending"),
-                    // A guard ends what comes to its host.
+                    // A guard whose lease has expired kills incoming guests.
                     (None, Real::Disks) if target.held.is_some() => {
                         target.real = Real::Coming;
                         self.copying = Some(n);
@@ -219,7 +218,7 @@ impl Machines {
                 }
                 real
             }
-            // An abort waits until nothing is on its way; until then it has not happened.
+            // An abort fails until the copy has fully ended.
             (Action::Abort, _) if self.ending == Some(n) => return Err("the copy is ending"),
             (Action::Abort, _) if self.copying == Some(n) => {
                 self.end_copy(false);
@@ -227,7 +226,7 @@ impl Machines {
             }
             (_, unchanged) => unchanged,
         };
-        // A copy whose source or target is gone has failed.
+        // The copy fails if its source or target no longer exists.
         if let Some(from) = self.copying {
             let source = self.can_be_sent(self.hosts[from].real);
             if !source || self.hosts[1 - from].real != Real::Coming {
@@ -246,13 +245,13 @@ impl Machines {
         }
     }
 
-    /// A guest that executes leaves every copy of it behind.
+    /// Starts or resumes a guest with a new `life`, which makes all copies of it stale.
     fn go_on(&mut self) -> Real {
         self.lives += 1;
         Real::Guest { life: self.lives, executes: true }
     }
 
-    /// The copy ends by itself: well, or not.
+    /// Ends the copy, successfully if `well`.
     fn end_copy(&mut self, well: bool) {
         let Some(from) = self.copying.take() else { return };
         let (source, target) = (self.hosts[from].real, self.hosts[1 - from].real);
@@ -271,8 +270,8 @@ impl Machines {
         }
     }
 
-    /// The hypervisor of a source whose guest has arrived ends the guest; or it hears nothing and
-    /// lets the guest go on; or it was restarted, knows nothing of it, and leaves it as it is.
+    /// Finishes on the source after the guest has arrived. With `hears` 0 the hypervisor gets no confirmation and
+    /// resumes the guest. With 1 it was restarted and leaves the guest as it is. Otherwise it terminates the guest.
     fn end_source(&mut self, hears: u8) {
         let Some(n) = self.ending.take() else { return };
         if !self.can_be_sent(self.hosts[n].real) {
@@ -294,7 +293,7 @@ impl Machines {
                 self.end_copy(false);
                 self.ending = self.ending.filter(|ending| *ending != n);
             }
-            // What was there to send the disks ends.
+            // The process that sends a stopped VM's disks crashes.
             Real::Ended if self.copying == Some(n) => self.end_copy(false),
             Real::Ended => self.ending = self.ending.filter(|ending| *ending != n),
             Real::Coming if self.guarded => self.end_copy(false),
@@ -305,7 +304,7 @@ impl Machines {
     fn report(&mut self, n: usize, failure: Option<&str>, done: Option<Action>) {
         let host = &self.hosts[n];
         let Some(row) = self.world.state.instance_on(self.vm, host.id).cloned() else { return };
-        // What was done under an older fence proves nothing.
+        // An action done under an older fence proves nothing.
         let done = done.filter(|_| host.fence == row.fence);
         let executes = matches!(host.real, Real::Guest { executes: true, .. });
         let report = Report {
@@ -326,7 +325,7 @@ impl Machines {
             starts: u32::from(host.real != Real::Nothing && host.real != Real::Disks),
             changes: 0,
             frozen: Layer::FIRST,
-            // Only who has made it ready knows where.
+            // The address is known only from a successful `Receive`.
             landing: (done == Some(Action::Receive))
                 .then(|| Landing { address: "there".into(), definition: String::new() }),
             progress: None,
@@ -346,7 +345,7 @@ impl Machines {
         self.world.node(Command::Instance(InstanceCommand::Report(vec![report]))).unwrap();
     }
 
-    /// Never two; and without a crash never another life than the one that executed last.
+    /// Checks that at most one guest executes, and that it is not a stale copy.
     fn look(&mut self) {
         let runs = self.executing();
         let most = usize::from(!self.stopped);
@@ -367,7 +366,7 @@ impl Machines {
         }
     }
 
-    /// What the leader does for a migration that waits.
+    /// Acts as the leader: reserves the other host for a queued migration.
     fn reserve(&mut self) {
         let state = &self.world.state;
         let waits = state.waiting(Class::Migrations).any(|row| row.vm() == Some(self.vm));
@@ -378,7 +377,7 @@ impl Machines {
         self.world.node(Command::Instance(InstanceCommand::Reserve(vec![place]))).unwrap();
     }
 
-    /// What a host does with an instance that the state does not place there.
+    /// Acts as a host: releases an instance that the state does not have there.
     fn sweep(&mut self, n: usize) {
         if self.world.state.instance_on(self.vm, self.hosts[n].id).is_none() {
             let fence = self.hosts[n].fence;
@@ -393,7 +392,7 @@ impl Machines {
         }
     }
 
-    /// The lease of a host lapses; later it is taken up again, with everything as it was.
+    /// Expires the lease of one host. `take_up` grants it a new one in the same boot.
     fn lapse(&mut self, n: usize) {
         if n == 0 {
             self.world.tick(0);
@@ -406,24 +405,24 @@ impl Machines {
         self.world.tick(15_000);
     }
 
-    /// Time goes by in which nobody hears of anybody.
+    /// Advances the time by 700 s, in which no host renews its lease.
     fn wait(&mut self) {
         self.guard(0);
         self.guard(1);
         self.world.tick(700_000);
     }
 
-    /// A host's guard, if it has one, ends its guest, and whatever would start one.
+    /// Acts as the host's guard, if it has one: kills the guest and blocks new starts.
     fn guard(&mut self, n: usize) {
         if self.guarded {
             self.hosts[n].held = None;
             self.crash(n);
-            // Of a guest that was on its way from there nobody can tell whether it had gone on.
+            // Always counts as a crash: it is unknown whether a guest migrating from this host had resumed.
             self.crashes += 1;
         }
     }
 
-    /// What the leader does for a VM whose host is lost.
+    /// Acts as the leader: fails the VM over if its host is lost.
     fn relocate(&mut self) {
         let index = u128::from(self.world.state.index);
         let rows = vec![(self.vm, id(4_000 + index))];
@@ -449,10 +448,10 @@ impl Machines {
         }
     }
 
-    /// Everything works again for a while, in the order of things.
+    /// Runs up to this many rounds without faults, with all calls in order.
     fn calm(&mut self, rounds: usize) {
         for round in 0..rounds {
-            // Each host looks at what it has at least once: the state may rest on what was.
+            // Each host reports at least once, because the state may be stale.
             if round > 0 && self.rests() {
                 return;
             }
@@ -488,13 +487,13 @@ impl Machines {
             && self.executing().len() == usize::from(!self.stopped)
     }
 
-    /// What the VM's instance is to be.
+    /// The phase that the VM's instance must end in.
     const fn phase(&self) -> Phase {
         if self.stopped { Phase::Stopped } else { Phase::Running }
     }
 
-    /// After the calm the state and the machines agree, and one guest executes, or the disks are in one
-    /// place and as the guest left them.
+    /// Checks, after `calm`, that the state matches the hosts: one guest executes, or a stopped VM's disks are intact
+    /// on one host.
     fn assert_whole(&self) {
         let state = &self.world.state;
         let instance = state.instance_of(self.vm).unwrap();
@@ -510,11 +509,11 @@ impl Machines {
         assert_eq!(self.hosts[at].id, instance.host);
         assert_eq!(self.hosts[1 - at].real, Real::Nothing, "something was left behind");
         for row in state.operations.values() {
-            // After the switch there is no way back: who misses the deadline there is told so.
+            // A migration cannot be rolled back after the switch, so a missed deadline makes it stuck.
             let switched = row.migration.as_ref().is_some_and(|row| row.step.is_past_switch());
-            // Nor does one give up to have a lost VM start; its operation only says that it is late.
+            // A failover is never given up either. Stuck only means that it is late.
             let forward = switched || row.kind == Kind::Failover;
-            // Nor is a guest that could not be taken back where it began.
+            // A migration is also stuck if the guest could not migrate back.
             let away = row.migration.as_ref().is_some_and(|row| row.way_back.is_some());
             let over = row.status.is_final() && (row.status != Status::Stuck || forward || away);
             assert!(over, "{row:?}");
@@ -549,10 +548,9 @@ fn a_migration_keeps_the_guest() {
     assert_eq!(done.count(), 4);
 }
 
-/// The guest comes to a host where it shows no sign of life, and is taken back; or the way back is cancelled
-/// after so many rounds.
+/// The guest fails its liveness check on the target and migrates back, unless that is cancelled after some rounds.
 #[test]
-fn a_silent_guest_is_taken_back() {
+fn unresponsive_guest_migrates_back() {
     let mut ended = Vec::new();
     for cancelled in [None, Some(4), Some(5), Some(6), Some(7), Some(8)] {
         let mut machines = Machines::new();
@@ -574,7 +572,7 @@ fn a_silent_guest_is_taken_back() {
             _ => unreachable!(),
         }
         ended.push(status);
-        // Somebody looks after it, and has it tried again.
+        // An admin resumes the stuck operation.
         if status == Status::Stuck {
             let resume = OperationCommand::Resume { operation: id(1_001) };
             machines.world.admin(Command::Operation(resume)).unwrap();
@@ -586,9 +584,9 @@ fn a_silent_guest_is_taken_back() {
     assert!(ended.contains(&Status::Stuck), "the way back was never cancelled: {ended:?}");
 }
 
-/// It is stuck between the way there and the way back, and a person has it tried again.
+/// The operation gets stuck before the guest migrates back, and an admin resumes it.
 #[test]
-fn a_way_back_that_was_stuck_is_taken_up() {
+fn stuck_migration_back_can_be_resumed() {
     let mut machines = Machines::new();
     machines.silent[1] = true;
     machines.migrate(1);
@@ -615,9 +613,9 @@ fn a_way_back_that_was_stuck_is_taken_up() {
     assert_eq!(machines.world.state.operations[&id(1_001)].status, Status::RolledBack);
 }
 
-/// What becomes of a silent guest whose old host takes nobody, and of one that a stronger operation takes over.
+/// The guest fails its liveness check, and either the source is cordoned or a forced stop supersedes the migration.
 #[test]
-fn a_silent_guest_stays_where_it_must() {
+fn unresponsive_guest_stays_if_it_cannot_migrate_back() {
     let silent = || {
         let mut machines = Machines::new();
         machines.silent[1] = true;
@@ -636,7 +634,7 @@ fn a_silent_guest_stays_where_it_must() {
         (Status::Running, Step::Validate, None)
     );
     assert!(machines.world.state.spare_of(machines.vm).is_some(), "its old disks are gone");
-    // Its new host is lost, too: the old disks may be all that is left of it.
+    // The target is lost too, so the old disks may be the only copy.
     machines.lapse(1);
     let confirm = HostCommand::ConfirmDead { host: id(2), boot: id(2) };
     machines.world.admin(Command::Host(confirm)).unwrap();
@@ -657,9 +655,9 @@ fn a_silent_guest_stays_where_it_must() {
     assert_eq!(machines.world.state.operations[&id(1_001)].status, Status::Done, "it has moved");
 }
 
-/// The guest has left one host, and the other is lost before it tells whether the guest has come.
+/// The guest has left the source, and the target is lost before it reports the arrival.
 #[test]
-fn who_waits_for_a_guest_is_told_for_which_host() {
+fn explanation_names_the_unreachable_target() {
     let mut machines = Machines::new();
     machines.migrate(1);
     for n in [1, 0] {
@@ -680,7 +678,7 @@ fn who_waits_for_a_guest_is_told_for_which_host() {
     assert!(told.ends_with("novacron host confirm-dead h2"), "{told}");
 }
 
-/// Every step is cancelled, and every call fails there, once and twice.
+/// Cancels the migration after each step, with one or two calls per host and round.
 #[test]
 fn every_step_can_be_undone() {
     for rounds in 0..12 {
@@ -706,7 +704,7 @@ fn every_step_can_be_undone() {
     }
 }
 
-/// Lets things befall a VM, one after the other; in the end everything works again.
+/// Injects a sequence of actions and faults, then heals all faults and checks the result.
 fn befall(steps: &[(u8, u8)], guarded: bool, stopped: bool) -> Machines {
     let mut machines = if stopped { Machines::stopped(guarded) } else { Machines::of(guarded) };
     for (count, (step, more)) in (1..).zip(steps.iter().copied()) {
@@ -735,10 +733,10 @@ fn befall(steps: &[(u8, u8)], guarded: bool, stopped: bool) -> Machines {
     machines
 }
 
-/// The disks of a stopped VM have left, its host is lost before it tells, and the target is given up: the VM is
-/// where it was, and its disks are as they were.
+/// A stopped VM's disks were sent, the source is lost before it reports that, and the target is given up. The VM stays
+/// on the source with its disks intact.
 #[test]
-fn a_stopped_vm_comes_back_whose_disks_had_left() {
+fn stopped_vm_stays_on_the_source_if_the_target_is_given_up() {
     let (migrate, cut) = ((24, 0), (27, 0));
     let received = [(0, 1), (8, 5)];
     let sent = [(0, 0), (8, 2), (21, 2), (22, 2)];
@@ -752,7 +750,7 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 300, ..ProptestConfig::default() })]
 
     #[test]
-    fn whatever_happens_one_guest_executes(
+    fn at_most_one_guest_executes_under_any_faults(
         steps in prop::collection::vec((0_u8..35, any::<u8>()), 1..120),
         guarded: bool,
         stopped: bool,

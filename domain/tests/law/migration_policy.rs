@@ -1,4 +1,4 @@
-//! Which policy counts for a VM, and which is refused.
+//! Migration policies: which one applies to a VM, and validation.
 
 use novacron_domain::{
     envelope::Command,
@@ -38,7 +38,7 @@ fn create(world: &mut World, n: u128, project: &str, of: &str) -> VmId {
 }
 
 #[test]
-fn the_most_particular_policy_counts() {
+fn most_specific_policy_applies() {
     let mut world = World::new();
     world.admin(Command::Project(ProjectCommand::Create { name: name("other") })).unwrap();
     let vms =
@@ -47,7 +47,7 @@ fn the_most_particular_policy_counts() {
         .zip(vms)
         .map(|(n, (project, of))| create(&mut world, 60 + n, project, of))
         .collect();
-    // Each policy comes to those before it; then which one counts for each VM.
+    // Each row adds a policy and lists the one that then applies to each VM.
     for (policy, project, of, expected) in [
         ("m-all", "", "", ["m-all", "m-all", "m-all", "m-all"]),
         ("z-all", "", "", ["m-all", "m-all", "m-all", "m-all"]),
@@ -71,7 +71,7 @@ fn the_most_particular_policy_counts() {
     assert_eq!(world.admin(delete("big")).unwrap_err().reason, Reason::NotFound);
     let policy = world.state.migration_policy_of(&world.state.vms[&vms[3]]).unwrap();
     assert_eq!(policy.name, name("theirs"));
-    // What is asked for one migration comes before what the policy says.
+    // The options of a single migration override the policy.
     let wish = CopyWish { downtime_ms: Some(50), ..CopyWish::default() };
     let asked =
         wish.over(CopyPolicy { downtime_ms: 900, bandwidth_mib_s: 7, ..CopyPolicy::default() });
@@ -79,7 +79,7 @@ fn the_most_particular_policy_counts() {
 }
 
 #[test]
-fn what_makes_no_sense_is_refused() {
+fn invalid_policy_is_refused() {
     let mut world = World::new();
     let copy = CopyPolicy::default();
     let copies = |copy| Terms { copy, ..Terms::default() };
@@ -100,7 +100,7 @@ fn what_makes_no_sense_is_refused() {
     }
     let refused = world.admin(set("p", "none", "", Terms::default())).unwrap_err();
     assert_eq!(refused.reason, Reason::NotFound);
-    // A project that a policy is for is not removed behind its back.
+    // A project cannot be deleted while a policy applies to it.
     let project = |command| Command::Project(command);
     world.admin(project(ProjectCommand::Create { name: name("other") })).unwrap();
     world.admin(set("p", "other", "", Terms::default())).unwrap();

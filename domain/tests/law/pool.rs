@@ -1,4 +1,4 @@
-//! Storage pools: what hosts tell of them, and that nothing more is booked in one than it has room for.
+//! Storage pools: hosts' reports of free space, and the limit on allocations.
 
 use novacron_domain::{
     alert::AlertState,
@@ -17,7 +17,7 @@ use crate::world::{World, id, name, spec};
 
 const GIB: u64 = 1_024;
 
-/// A host sees this pool as `fast`.
+/// Reports that the host has this pool under the name `fast`.
 fn sees(world: &mut World, host: u128, pool: u128) {
     let (host, fence) = (id(host), world.state.hosts[&id(host)].fence);
     let pools = [(name("fast"), id(pool))].into();
@@ -29,7 +29,7 @@ fn seen(free_mib: u64) -> Space {
     Space { disk: Some(room), pools: [(id(7), room)].into() }
 }
 
-/// A host looks at its disks and tells what is news; the answer is whether anything was.
+/// Reports the host's free space if it has changed enough, and returns whether it did.
 fn look(world: &mut World, host: u128, free_mib: u64) -> bool {
     let row = world.state.hosts[&id(host)].clone();
     let space = world.state.news_of_space(&row, seen(free_mib));
@@ -42,7 +42,7 @@ fn look(world: &mut World, host: u128, free_mib: u64) -> bool {
 }
 
 #[test]
-fn hosts_tell_what_is_news_and_one_speaks_for_all() {
+fn hosts_report_only_changes_and_one_report_per_pool_is_kept() {
     let mut world = World::new();
     let pool: PoolId = id(7);
     sees(&mut world, 1, 7);
@@ -56,12 +56,12 @@ fn hosts_tell_what_is_news_and_one_speaks_for_all() {
     };
     assert_eq!((speaks(&world, 1), speaks(&world, 2)), (false, true));
     assert_eq!(world.state.room_in(pool).unwrap().used_percent(), 50);
-    // Nobody knows it once the one that spoke has lost it, and then another tells.
+    // When the reporting host loses the pool, its free space is unknown until another host reports.
     sees(&mut world, 2, 8);
     assert_eq!(world.state.room_in(pool), None);
     assert!(look(&mut world, 1, 50 * GIB));
 
-    // One name, two pools.
+    // Two different pools have the same name.
     let pools = world.state.pools();
     let told: Vec<_> = pools.iter().map(|pool| (pool.id, pool.hosts.len())).collect();
     assert_eq!(told, [(id(7), 1), (id(8), 1)]);
@@ -102,7 +102,7 @@ fn vm(world: &mut World, n: u128, gib: u64) -> Result<(), Rejected> {
 }
 
 #[test]
-fn a_pool_takes_what_it_has_room_for_and_what_is_booked_stays() {
+fn full_pool_refuses_growth_and_keeps_existing_disks() {
     let mut world = World::new();
     sees(&mut world, 1, 7);
     let booked = |world: &World| world.state.pools()[0].booked_mib / GIB;
@@ -128,7 +128,7 @@ fn a_pool_takes_what_it_has_room_for_and_what_is_booked_stays() {
     refused(volume(&mut world, 4, 41), "room for 40960 MiB more");
     refused(resize(&mut world, 2, 141), "needs 41984 MiB");
     refused(vm(&mut world, 4, 41), "pool fast");
-    // It is booked once, wherever it is known to lie.
+    // The disks are counted once, before and after placement.
     let place = Place { vm: id(3), instance: id(9), host: id(1) };
     world.node(Command::Instance(InstanceCommand::Place(vec![place]))).unwrap();
     assert_eq!((booked(&world), world.state.vms[&id(3)].pool), (160, Some(id(7))));
@@ -146,7 +146,7 @@ fn a_pool_takes_what_it_has_room_for_and_what_is_booked_stays() {
     refused(resize(&mut world, 2, 101), "room for 0 MiB");
     resize(&mut world, 2, 100).unwrap();
     overcommit(&mut world, 1_000);
-    // What others have written there is not free either.
+    // Data that others wrote to the pool also reduces its free space.
     look(&mut world, 1, GIB);
     refused(volume(&mut world, 4, 11), "room for 10240 MiB");
     volume(&mut world, 4, 10).unwrap();
@@ -155,7 +155,7 @@ fn a_pool_takes_what_it_has_room_for_and_what_is_booked_stays() {
     larger(&mut world, 70).unwrap();
 }
 
-/// What the host of VM 3 sees of it.
+/// Reports the observed state of VM 3.
 fn report(world: &mut World, observed: Observed, why: Option<&str>) {
     let row = world.state.instance_of(id(3)).unwrap();
     let failure =
@@ -165,7 +165,7 @@ fn report(world: &mut World, observed: Observed, why: Option<&str>) {
 }
 
 #[test]
-fn a_guest_that_lacks_space_is_told_of_and_goes_on() {
+fn guest_paused_by_a_full_disk_raises_an_alert_and_resumes() {
     let mut world = World::new();
     sees(&mut world, 1, 7);
     vm(&mut world, 3, 1).unwrap();
@@ -179,7 +179,7 @@ fn a_guest_that_lacks_space_is_told_of_and_goes_on() {
         let mut alerts = world.state.alerts_of(&rule);
         alerts.any(|alert| alert.state == AlertState::Firing)
     };
-    // It is resumed again and again, after pauses that grow, and halted each time.
+    // The guest is resumed with growing delays, and pauses again each time.
     for _ in 0..12 {
         report(&mut world, Observed::Paused, Some(why));
         let row = world.state.instance_of(id(3)).unwrap();
@@ -214,7 +214,7 @@ fn full_disks_raise_alerts() {
     for (free_gib, pool, disk) in
         [(50, None, None), (10, Some("fast"), Some("h1")), (60, None, None)]
     {
-        // A host that is not heard of for so long is lost, and what it has told stays.
+        // The host is lost during these ticks, but its last report still counts.
         look(&mut world, 1, free_gib * GIB);
         world.tick(5_000);
         world.tick(300_000);

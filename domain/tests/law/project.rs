@@ -1,4 +1,4 @@
-//! What keeps a project from being deleted, and what does not.
+//! Which objects block the deletion of a project.
 
 use novacron_domain::{
     Revision,
@@ -14,7 +14,7 @@ use novacron_domain::{
 
 use crate::world::{World, id, name, spec};
 
-/// Why a project cannot be deleted after these commands, if it cannot.
+/// Applies the commands, deletes the project, and returns the error message, if any.
 fn refusal(commands: Vec<Command>) -> Option<String> {
     let mut world = World::new();
     world.admin(Command::Project(ProjectCommand::Create { name: name("p") })).unwrap();
@@ -24,7 +24,7 @@ fn refusal(commands: Vec<Command>) -> Option<String> {
 }
 
 #[test]
-fn a_project_goes_when_nothing_is_left_in_it() {
+fn only_an_empty_project_can_be_deleted() {
     let create = Command::Vm(VmCommand::Create {
         vm: id(1),
         project: name("p"),
@@ -73,7 +73,7 @@ fn a_project_goes_when_nothing_is_left_in_it() {
         (vec![lock], Some("project p has 1 held locks; release them first")),
         (vec![policy], Some("migration policy slow applies to project p; delete the policy first")),
         (vec![rule], Some("alert rule down applies to project p; delete the rule first")),
-        // The operations on a VM outlive it, and the project too.
+        // A VM's operations outlive both the VM and the project.
         (vec![create, delete], None),
         (vec![silence], None),
     ];

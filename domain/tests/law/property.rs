@@ -1,5 +1,5 @@
-//! Whatever is asked in whatever order, the invariants hold (the world checks them after every
-//! entry), two nodes get the same state, and a retry has one effect.
+//! For any sequence of commands, the invariants hold (`World` checks them after every entry), two nodes reach the same
+//! state, and a retried request takes effect once.
 
 use std::sync::Arc;
 
@@ -28,7 +28,7 @@ use crate::{
     world::{World, check_refusal, grant, id, image, name, spec},
 };
 
-/// One thing that happens. Numbers are reduced to a handful of objects so that they collide often.
+/// One random step. Numbers are mapped to a few objects, so that steps often hit the same one.
 #[derive(Clone, Debug)]
 enum Step {
     Create { vm: u8, memory: u8, policy: u8, start: bool },
@@ -83,7 +83,7 @@ fn step() -> impl Strategy<Value = Step> {
     ]
 }
 
-/// The command of a step in a world, if the step makes sense in it.
+/// The command for a step; `None` if the step does not apply to this state.
 fn command(world: &World, step: &Step, count: u128) -> Option<Command> {
     let state = &world.state;
     let vm_name = |n: u8| name(&format!("vm{}", n % 4));
@@ -171,7 +171,7 @@ fn command(world: &World, step: &Step, count: u128) -> Option<Command> {
         }),
         Step::Probe { host } => {
             let mut hosts = vec![(id(u128::from(host % 3) + 1), id(4_000 + count))];
-            // One that does not exist: what was begun for the first one must not stay.
+            // Sometimes adds a missing host. The changes made for the first host must then be rolled back.
             hosts.extend((host > 127).then(|| (id(99), id(5_000 + count))));
             Command::Operation(OperationCommand::Probe {
                 operation,
@@ -271,7 +271,7 @@ proptest! {
         }
     }
 
-    /// A node that restarts from a snapshot anywhere on the way ends with the same state and chain.
+    /// A node that restarts from a snapshot at any point ends with the same state and history hash.
     #[test]
     fn a_restored_node_agrees(steps in prop::collection::vec(step(), 1..60), cut in 0_usize..60) {
         let mut world = World::new();
@@ -304,7 +304,7 @@ proptest! {
 }
 
 #[test]
-fn entries_in_a_row_do_what_they_do_one_by_one() {
+fn applying_entries_in_batches_equals_applying_them_singly() {
     let world = World::new();
     let mut one_by_one = world.state.clone();
     let mut in_a_row = Applier::new(world.state.clone());
@@ -320,7 +320,7 @@ fn entries_in_a_row_do_what_they_do_one_by_one() {
             continue;
         }
         let (principal, command) = if count % 97 == 1 {
-            // The second host there is not; what was begun for the first one is undone.
+            // The second host does not exist, so the changes made for the first one are rolled back.
             let (operation, class) = (id(10_000 + n), Class::MonitoringAlerts);
             let hosts = vec![(id(1), id(20_000 + n)), (id(99), id(30_000 + n))];
             let probe = OperationCommand::Probe { operation, class, hosts };
@@ -330,13 +330,13 @@ fn entries_in_a_row_do_what_they_do_one_by_one() {
         } else {
             (Principal::Credential(id(1)), create(40_000 + n))
         };
-        // Each comes twice.
+        // Each request id is used twice.
         let request = (count % 3 == 0 && count % 5 != 0).then(|| Request {
             id: id(n / 6),
             digest: Digest::ZERO,
             since: Some(one_by_one.revision()),
         });
-        // Once what is remembered is forgotten.
+        // One pause is long enough for the stored request ids to expire.
         let pause_ms = if count == 700 { limit::REQUEST_WINDOW_MS } else { 1 };
         let at_ms = one_by_one.now_ms + pause_ms;
         let envelope = Envelope { at_ms, wall_ms: 5, principal, request, trace: None, command };
@@ -361,7 +361,7 @@ fn entries_in_a_row_do_what_they_do_one_by_one() {
     assert_eq!(in_pieces.finish(), one_by_one);
 }
 
-/// The state after a trip through its own records and their encoding.
+/// Encodes the state as records and loads it again.
 fn reload(state: &State) -> State {
     let mut loader = Loader::default();
     for record in state.records() {
@@ -395,7 +395,7 @@ fn create(n: u128) -> Command {
 fn a_retry_has_one_effect_and_the_same_answer() {
     let mut world = World::new();
     let first = world.requested(1, b"create vm1", None, create(1)).unwrap();
-    // Another attempt mints other ids; the answer is the first one's all the same.
+    // A retry generates new ids, but gets the first reply.
     let again = world.requested(1, b"create vm1", None, create(2)).unwrap();
     assert_eq!(first, again);
     assert_eq!(world.state.vms.len(), 1);
@@ -403,25 +403,25 @@ fn a_retry_has_one_effect_and_the_same_answer() {
     let reused = world.requested(1, b"create vm3", None, create(3)).unwrap_err();
     assert_eq!(reused.reason, Reason::RequestIdReused);
 
-    // The memory survives a restart, as everything does.
+    // Stored request ids survive a restart.
     world.state = reload(&world.state);
     assert_eq!(world.requested(1, b"create vm1", None, create(4)).unwrap(), first);
 }
 
 #[test]
-fn a_request_older_than_the_memory_is_refused() {
+fn request_older_than_the_window_is_refused() {
     let mut world = World::new();
     let seen = world.state.revision();
     world.requested(1, b"1", Some(seen), create(1)).unwrap();
     world.tick(novacron_domain::limit::REQUEST_WINDOW_MS + 1);
-    // The window has moved on; whether request 1 was executed is no longer known here.
+    // Request 1 has left the window, so it is unknown whether it was executed.
     let late = world.requested(1, b"1", Some(seen), create(2)).unwrap_err();
     assert_eq!(late.reason, Reason::RequestTooOld);
     let fresh = Some(world.state.revision());
     world.requested(2, b"2", fresh, create(3)).unwrap();
 }
 
-/// A leader whose clock stands behind the state's cannot turn lease time back.
+/// A leader whose clock is behind the state's cannot turn lease time back.
 #[test]
 fn time_never_runs_backwards() {
     let mut world = World::new();

@@ -1,4 +1,4 @@
-//! Protocols: when a newer one is in force, and who must not go on then.
+//! Protocol versions: when the cluster raises its protocol, and how older nodes are refused.
 
 use novacron_domain::{
     State,
@@ -19,14 +19,14 @@ fn raise(to: u32) -> Command {
     Command::Cluster(ClusterCommand::Raise { to })
 }
 
-/// A cluster of the oldest protocol.
+/// A cluster at the oldest protocol.
 fn world() -> World {
     let mut world = World { state: State::default(), now_ms: 1_000 };
     world.apply(Principal::Founder, None, founding(PROTOCOL_OLDEST)).reply.unwrap();
     world
 }
 
-/// Lets a machine join whose program understands so much.
+/// Joins a node that supports protocols up to `protocol_max`. Returns its id.
 fn admit(world: &mut World, n: u128, protocol_max: u32) -> Result<u64, Reason> {
     let secret_sha256 = Digest::sha256(&n.to_be_bytes());
     let token = id(n);
@@ -46,12 +46,12 @@ fn report(world: &mut World, node: u64, protocol_max: u32) {
 }
 
 #[test]
-fn all_members_must_understand_what_is_raised() {
+fn protocol_is_raised_only_if_all_nodes_support_it() {
     let mut world = world();
     assert_eq!(world.state.protocol_version, 4);
     let second = admit(&mut world, 2, 4).unwrap();
     let third = admit(&mut world, 3, 5).unwrap();
-    // What each of the three understands, what is to be in force, and whether that is granted.
+    // The highest protocol of each node, the requested protocol, and whether the raise is accepted.
     let steps = [
         ([4, 4, 5], 5, false),
         ([5, 4, 5], 5, false),
@@ -73,7 +73,7 @@ fn all_members_must_understand_what_is_raised() {
         since = if granted { world.state.index } else { since };
         assert_eq!(world.state.protocol_since, since);
     }
-    // Who understands less may not join any more; nobody but a node raises it.
+    // An older node can no longer join. Only nodes may raise the protocol.
     assert_eq!(admit(&mut world, 4, 4), Err(Reason::Invalid));
     assert!(admit(&mut world, 5, 5).is_ok());
     report(&mut world, second, 6);
@@ -100,7 +100,7 @@ fn a_state_of_a_newer_protocol_is_refused() {
 }
 
 #[test]
-fn a_new_cluster_begins_with_the_newest() {
+fn new_cluster_starts_at_the_newest_protocol() {
     let mut world = World { state: State::default(), now_ms: 1_000 };
     world.apply(Principal::Founder, None, founding(PROTOCOL_VERSION)).reply.unwrap();
     assert_eq!((world.state.protocol_version, world.state.protocol_since), (PROTOCOL_VERSION, 1));

@@ -50,7 +50,7 @@ fn provider_stays_until_its_machines_are_released() {
     }
 }
 
-/// An account may be closed for good, and then nothing is released there. Protocol 5 always abandons.
+/// Machines of a closed account can never be released. Protocol 5 always abandons them.
 #[test]
 fn abandoned_vms_are_deleted_with_their_provider() {
     for (protocol, abandon) in [(6, true), (5, false)] {

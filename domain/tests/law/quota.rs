@@ -1,5 +1,4 @@
-//! Quotas: what would use more is refused, and what is there stays. Queues: nobody waits for the thousand operations of
-//! another project.
+//! Quotas refuse growth and leave existing usage alone. Queues are fair between projects.
 
 use std::sync::Arc;
 
@@ -32,7 +31,7 @@ fn limit(quota: Quota) -> Command {
 }
 
 #[test]
-fn growth_is_refused_and_what_exists_stays() {
+fn quota_refuses_growth_and_keeps_existing_usage() {
     let memory = |memory_mib| {
         let patch = Box::new(SpecPatch { memory_mib: Some(memory_mib), ..SpecPatch::default() });
         Command::Vm(VmCommand::Update { vm: id(1), patch, etag: None })
@@ -48,7 +47,7 @@ fn growth_is_refused_and_what_exists_stays() {
     let two = Quota { vms: Some(2), memory_mib: Some(600), ..Quota::default() };
     let one = Quota { operations: Some(1), ..Quota::default() };
     let none = Quota { vms: Some(0), memory_mib: Some(0), ..Quota::default() };
-    // Commands in a row, and what exceeds the quota.
+    // A sequence of commands, each with the part of the quota that it exceeds.
     let table = [
         (limit(two), ""),
         (create(1, "default", spec()), ""),
@@ -61,7 +60,7 @@ fn growth_is_refused_and_what_exists_stays() {
         (memory(345), "601 MiB of memory (512 now, 600 allowed)"),
         (memory(344), ""),
         (limit(none), ""),
-        // It may shrink, but its instance keeps what it has booked.
+        // The VM may shrink, but its instance keeps its allocation.
         (place(1, 1), ""),
         (memory(300), ""),
         (memory(344), ""),
@@ -69,7 +68,7 @@ fn growth_is_refused_and_what_exists_stays() {
         (delete(3), ""),
         (limit(one), ""),
         (create(5, "default", spec()), "2 unfinished operations (1 now, 1 allowed)"),
-        // What frees resources passes.
+        // Commands that free resources are always accepted.
         (kill, ""),
         (delete(1), ""),
     ];
@@ -91,9 +90,9 @@ fn growth_is_refused_and_what_exists_stays() {
 }
 
 #[test]
-fn nobody_waits_for_the_thousand_operations_of_another_project() {
+fn backlog_of_one_project_does_not_delay_another() {
     const MANY: u128 = 1_000;
-    // To which project a worker goes that gets free while the other has more than it can run.
+    // The project that gets the next free worker while `default` has a backlog.
     for (protocol, next) in [(4, "default"), (5, "other")] {
         let mut world = World::speaking(protocol);
         let workers = [Key::VmOperationsWorkersMax, Key::VmOperationsWorkers];
@@ -108,7 +107,7 @@ fn nobody_waits_for_the_thousand_operations_of_another_project() {
         let host = HostCommand::Grant(Box::new(Grant { capacity, ..*host }));
         world.node(Command::Host(host)).unwrap();
 
-        // Without the invariants, which take long.
+        // Skips the invariant checks, which are slow.
         let (mut applier, at_ms) = (Applier::new(world.state.clone()), world.now_ms);
         let mut apply = |principal: Principal, command: Command| {
             let (index, request, trace) = (applier.state().index + 1, None, None);
@@ -129,7 +128,7 @@ fn nobody_waits_for_the_thousand_operations_of_another_project() {
         let project = |operation: &Operation| {
             operation.project().cloned().unwrap_or_else(Name::default_project)
         };
-        // The next two workers: the other project has only one operation.
+        // Checks the next two workers. The other project has only one operation.
         for next in [next, "default"] {
             assert_eq!(
                 (state.busy(Class::VmOperations), state.workers(Class::VmOperations)),
@@ -150,8 +149,8 @@ fn nobody_waits_for_the_thousand_operations_of_another_project() {
     }
 }
 
-/// What is wrong if the default project uses more than its quota allows and than it used before, or less than its
-/// instances have booked.
+/// Returns an error message if the default project's usage has grown beyond its quota, or is less than its instances'
+/// allocations.
 pub fn exceeded(state: &State, before: Usage) -> Option<String> {
     let project = name("default");
     let (quota, now) = (state.projects[&project].quota, state.usage_of(&project));

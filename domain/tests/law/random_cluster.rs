@@ -1,8 +1,7 @@
-//! A cluster at random: its users, hosts and faults do what they do in life, and sometimes what nobody expects. All of it
-//! follows from the seed.
+//! A cluster with random users, hosts and faults, mostly realistic and sometimes not. The seed determines everything.
 //!
-//! Another test program can include this file by `#[path]`, with `world.rs` and `sample.rs` beside it. `entries` has what
-//! was applied, for another release to apply too.
+//! Another test program can include this file by `#[path]`, with `world.rs` and `sample.rs` beside it. `entries`
+//! records the applied entries, so that another release can replay them.
 
 use std::{collections::BTreeMap, sync::Arc};
 
@@ -29,7 +28,7 @@ use crate::world::{World, grant, id, name, spec};
 #[path = "random_cluster/newer.rs"]
 mod newer;
 
-/// What happens next follows from the seed alone.
+/// A seeded random number generator.
 struct Chance(u64);
 
 impl Chance {
@@ -54,7 +53,7 @@ impl Chance {
     }
 }
 
-/// A command and its name, if there is something to do.
+/// A label for the statistics, and a command. `None` stands for a tick.
 type Next = (&'static str, Option<Command>);
 
 const NOTHING: Next = ("tick", None);
@@ -72,9 +71,9 @@ pub struct RandomCluster {
     applier: Applier,
     now_ms: u64,
     protocol: u32,
-    /// Whether it uses all commands. Without that, its history is the same in every release.
+    /// Whether it uses all commands. If not, its history is the same in every release.
     uses_all: bool,
-    /// Whether hosts do what they are asked, without failures.
+    /// Whether all actions of hosts succeed.
     is_healthy: bool,
     /// The host that cannot renew its lease.
     silent: Option<HostId>,
@@ -84,7 +83,7 @@ pub struct RandomCluster {
 }
 
 impl RandomCluster {
-    /// One whose users know VMs and migrations.
+    /// A cluster that uses only the commands of the first release.
     pub fn new(seed: u64, protocol: u32) -> RandomCluster {
         RandomCluster::of(World::speaking(protocol), seed, protocol)
     }
@@ -121,7 +120,7 @@ impl RandomCluster {
         id(u128::from(self.state().index) * 1_000 + 10_000 + more)
     }
 
-    /// Lets one thing happen.
+    /// Advances the time, renews leases and applies one random command.
     pub fn step(&mut self) {
         self.now_ms += 100 * self.chance.below(20) as u64;
         if self.chance.one_in(200) {
@@ -155,7 +154,7 @@ impl RandomCluster {
         self.apply("renew", Some(Command::Host(HostCommand::Renew(renewed))));
     }
 
-    /// Without a command, only time passes.
+    /// Applies the command, or a tick if there is none.
     fn apply(&mut self, what: &'static str, command: Option<Command>) {
         let tick = || Command::Cluster(ClusterCommand::Tick(self.state().mark));
         let command = command.unwrap_or_else(tick);
@@ -197,7 +196,7 @@ impl RandomCluster {
         self.chance.of(vms).map(|vm| Vm::clone(&vm))
     }
 
-    /// What people want of VMs.
+    /// A user's command about a VM.
     fn user(&mut self) -> Next {
         let operation = self.new_id(1);
         if self.state().vms.len() < 5 && !self.chance.one_in(3) {
@@ -258,7 +257,7 @@ impl RandomCluster {
         (what, Some(Command::Vm(command)))
     }
 
-    /// What an operator does with hosts and operations.
+    /// An operator's command about a host or an operation.
     fn person(&mut self) -> Next {
         let host = id(1 + self.chance.below(3) as u128);
         let operation = self.new_id(1);
@@ -317,7 +316,7 @@ impl RandomCluster {
         }
     }
 
-    /// What the leader's actors propose.
+    /// A command that the leader's actors would propose.
     fn leader(&mut self) -> Next {
         let state = self.state();
         let mut places = Vec::new();
@@ -377,7 +376,7 @@ impl RandomCluster {
         }
     }
 
-    /// Hosts are taken up, say what they have, go away, and are found to be off.
+    /// A command about a host: a grant, a report of pools or fencing, an absence, a power-off or a removal.
     fn host_lives(&mut self) -> Next {
         let n = 1 + self.chance.below(3) as u128;
         let Some(row) = self.state().hosts.get(&id(n)).cloned() else {
@@ -414,7 +413,7 @@ impl RandomCluster {
         (what, Some(Command::Host(command)))
     }
 
-    /// Hosts do what is next with their instances, and tell; sometimes it fails.
+    /// Reports the results of a few instances' next actions. Some of them fail.
     fn host_reports(&mut self) -> Next {
         let mut rows: Vec<_> = self.state().instances.values().cloned().collect();
         if self.uses_all {
@@ -432,7 +431,7 @@ impl RandomCluster {
         ("report", Some(Command::Instance(InstanceCommand::Report(reports))))
     }
 
-    /// What is seen after an action.
+    /// The report that follows an action.
     fn after(&mut self, instance: &Instance, action: Action) -> Option<Report> {
         let vm = self.state().vms.get(&instance.vm)?.clone();
         let changes = if instance.rental.is_some() { 0 } else { vm.changes };
@@ -508,7 +507,7 @@ impl RandomCluster {
         Some(report)
     }
 
-    /// What nobody has asked for: guests crash, and people go about on hosts.
+    /// An unexpected report, as after a crash or a manual change on the host.
     fn odd_report(&mut self) -> Next {
         let rows: Vec<_> = self.state().instances.values().cloned().collect();
         let Some(row) = self.chance.of(rows) else { return NOTHING };

@@ -1,4 +1,4 @@
-//! Disks that move: whatever is in between, one copy counts, and it has all that was written.
+//! Disk moves: at every step, exactly one copy is current and has all written data.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -26,7 +26,7 @@ const DISKS: fn() -> Whose = || Whose::Vm(id(1));
 
 const STOPPED: Observed = Observed::Stopped(Ended::Killed);
 
-/// All hosts see the pools `a`, `b` and `c`.
+/// Gives all hosts the pools `a`, `b` and `c`.
 fn pools(world: &mut World) {
     for host in 1..=3 {
         let (host, fence) = (id(host), world.state.hosts[&id(host)].fence);
@@ -36,7 +36,7 @@ fn pools(world: &mut World) {
     }
 }
 
-/// A volume that a VM on the first host has.
+/// A cluster with a volume that is attached to a VM on host 1.
 fn world() -> World {
     let mut world = running(&[(1, 1)]);
     pools(&mut world);
@@ -46,7 +46,7 @@ fn world() -> World {
     world
 }
 
-/// Asks for a move to a pool, or to the host.
+/// Requests a move to a pool, or to the host if `to` is `None`.
 fn relocate(world: &mut World, of: Whose, to: Option<&str>) -> Result<OperationId, Rejected> {
     let (operation, pool) = (id(1_000 + u128::from(world.state.index)), to.map(name));
     let command = match of {
@@ -77,7 +77,7 @@ fn to_remove(world: &World) -> Vec<(Whose, u64)> {
     hosts.map(|files| (files.of, files.copy)).collect()
 }
 
-/// The host does what was asked of the VM's disks.
+/// Reports that the host has completed the pending disk changes or the deletion of VM 1.
 fn settle(world: &mut World) {
     let Some(row) = world.state.instance_of(id(1)).cloned() else { return };
     let (changes, deleting) = (world.state.vms[&id(1)].changes, world.state.vms[&id(1)].deleting);
@@ -91,7 +91,7 @@ fn settle(world: &mut World) {
     }
 }
 
-/// Begins a move, until the guest may write to the copy.
+/// Runs a move until the guest may pivot to the new copy. Returns the copy's number.
 fn go_over(world: &mut World, of: Whose, to: Option<&str>) -> u64 {
     relocate(world, of, to).unwrap();
     let copy = errand(world).unwrap().to.copy;
@@ -107,7 +107,7 @@ fn refused(result: Result<OperationId, Rejected>, reason: Reason, words: &str) {
 }
 
 #[test]
-fn a_volume_that_no_vm_has_moves_once_its_copy_is_whole() {
+fn detached_volume_moves_once_its_copy_is_complete() {
     let mut world = world();
     detach(&mut world, 1).unwrap();
     report(&mut world, id(1), Observed::Running, 2);
@@ -130,7 +130,7 @@ fn a_volume_that_no_vm_has_moves_once_its_copy_is_whole() {
     refused(relocate(&mut world, VOLUME(), Some("a")), Reason::Invalid, "already");
     refused(relocate(&mut world, VOLUME(), None), Reason::VmState, "attach it first");
 
-    // It has failed too often, and stays.
+    // After too many failures the move is rolled back.
     let operation = relocate(&mut world, VOLUME(), Some("b")).unwrap();
     let second = errand(&world).unwrap().to.copy;
     for _ in 0..=10 {
@@ -142,7 +142,7 @@ fn a_volume_that_no_vm_has_moves_once_its_copy_is_whole() {
 }
 
 #[test]
-fn disks_of_a_vm_move_while_it_has_them() {
+fn disks_move_while_their_vm_runs() {
     for of in [VOLUME(), DISKS()] {
         let mut world = world();
         let there = |world: &World| match of {
@@ -164,7 +164,7 @@ fn disks_of_a_vm_move_while_it_has_them() {
             assert_eq!(errand(&world), None, "the host learns first that the copy may count");
             settle(&mut world);
             assert!(errand(&world).unwrap().pivots);
-            // Nobody knows which copy counts but its host.
+            // Only the host knows which copy is current, so the move cannot be cancelled.
             let cancel = Command::Operation(OperationCommand::Cancel { operation });
             assert_eq!(world.admin(cancel).unwrap_err().reason, Reason::NotCancellable);
             let disks = world.state.disks_of(&world.state.vms[&id(1)]);
@@ -180,9 +180,9 @@ fn disks_of_a_vm_move_while_it_has_them() {
     }
 }
 
-/// Until then only the host knows which copy has what the guest wrote.
+/// Until the move is complete, only the host knows which copy is current.
 #[test]
-fn disks_stay_as_they_are_until_an_ended_move_is_complete() {
+fn new_move_is_refused_until_the_superseded_one_is_complete() {
     let mut world = world();
     relocate(&mut world, DISKS(), Some("a")).unwrap();
     let copy = errand(&world).unwrap().to.copy;
@@ -201,7 +201,7 @@ fn disks_stay_as_they_are_until_an_ended_move_is_complete() {
 }
 
 #[test]
-fn disks_that_others_need_where_they_are_stay() {
+fn invalid_or_cancelled_move_leaves_the_disks_in_place() {
     let mut world = world();
     refused(relocate(&mut world, DISKS(), None), Reason::Invalid, "on its host already");
     refused(
@@ -215,7 +215,7 @@ fn disks_that_others_need_where_they_are_stay() {
     let gone = copies(&world, DISKS()).left[0].copy;
     assert_eq!((errand(&world), to_remove(&world)), (None, vec![(DISKS(), gone)]));
     assert_eq!(world.state.vms[&id(1)].spec.pool, None);
-    // What starts elsewhere needs them in a pool.
+    // `Failover::Restart` needs all disks in a pool.
     settle(&mut world);
     relocate(&mut world, DISKS(), Some("a")).unwrap();
     let copy = errand(&world).unwrap().to.copy;
@@ -232,9 +232,9 @@ fn disks_that_others_need_where_they_are_stay() {
     assert_eq!(row.pool, Some(name("a")));
 }
 
-/// The state of a backup does not say how far a move has come since.
+/// A backup does not show how far a move progressed afterwards.
 #[test]
-fn a_copy_that_may_count_outlives_a_recovery() {
+fn copy_that_may_be_current_survives_a_recovery() {
     for of in [VOLUME(), DISKS()] {
         let mut world = world();
         relocate(&mut world, of, Some("a")).unwrap();
@@ -274,7 +274,7 @@ fn a_vm_that_is_rebuilt_has_no_disks_left_to_move() {
     assert_eq!(*copies(&world, DISKS()), Copies::default());
 }
 
-/// The host is lost for good just when its guest may write to the copy already, and the VM is given up.
+/// Loses the host permanently when its guest may already have pivoted, then deletes the VM.
 fn left_alone(from: Option<&str>, to: Option<&str>) -> World {
     let mut world = world();
     if from.is_some() {
@@ -316,7 +316,7 @@ fn a_volume_outlives_the_host_that_moved_it() {
         assert_eq!(world.state.volumes[&id(1)].pool, Some(name(then)), "from {from:?} to {to:?}");
         relocate(&mut world, VOLUME(), Some("c")).unwrap();
 
-        // Or nobody needs it any more.
+        // The volume can also be deleted instead.
         let mut world = left_alone(from, to);
         let delete = VolumeCommand::Delete { volume: id(1), etag: None };
         world.admin(Command::Volume(delete)).unwrap();
@@ -328,9 +328,9 @@ fn a_volume_outlives_the_host_that_moved_it() {
     }
 }
 
-/// A move to the host leaves nothing for other hosts to start with.
+/// Other hosts cannot restart a VM whose disks have moved to its host.
 #[test]
-fn a_vm_whose_disks_leave_their_pool_stays() {
+fn restart_failover_is_refused_while_disks_leave_their_pool() {
     let mut world = world();
     detach(&mut world, 1).unwrap();
     settle(&mut world);
@@ -353,7 +353,7 @@ fn stop(world: &mut World) {
 }
 
 #[test]
-fn disks_are_counted_once_wherever_they_go() {
+fn moving_disks_are_counted_once() {
     let mut world =
         running_as(&[(1, 1)], &VmSpec { disks: vec![Disk { size_mib: 100 }], ..spec() });
     pools(&mut world);
@@ -372,9 +372,9 @@ fn disks_are_counted_once_wherever_they_go() {
     }
 }
 
-/// It may start while its disks are copied, and would leave behind what its firmware writes then.
+/// The guest may start during the copy, and its firmware's writes would be lost.
 #[test]
-fn uefi_writes_beside_the_disks_of_whatever_is_to_run() {
+fn disks_of_a_uefi_vm_move_only_while_it_is_stopped() {
     let mut world = running_as(&[(1, 1)], &VmSpec { firmware: Firmware::Uefi, ..spec() });
     pools(&mut world);
     for seen in [Observed::Running, Observed::Stopped(Ended::Crashed)] {
@@ -386,7 +386,7 @@ fn uefi_writes_beside_the_disks_of_whatever_is_to_run() {
     relocate(&mut world, DISKS(), Some("a")).unwrap();
 }
 
-/// The copying would wait for it, and nobody would know for what.
+/// The copy would wait for the failing change, with no visible reason.
 #[test]
 fn disks_do_not_move_while_a_change_of_them_fails() {
     let mut world = world();
@@ -406,25 +406,25 @@ fn disks_do_not_move_while_a_change_of_them_fails() {
     relocate(&mut world, DISKS(), Some("a")).unwrap();
 }
 
-/// What hosts have on their disks.
+/// A model of the copies on the hosts.
 #[derive(Default)]
 struct Disks {
-    /// How much was written to each copy.
+    /// The number of the last write in each copy.
     written: BTreeMap<u64, u32>,
-    /// The copies that are behind the one from which they are made.
+    /// The copies that lag behind their source.
     behind: BTreeSet<u64>,
     last: u32,
 }
 
 impl Disks {
-    /// The copy that a guest starts with, as its host finds it.
+    /// The current copy: the one that the host would start the guest with.
     fn counts(&self, world: &World, of: Whose) -> u64 {
         let moving = copies(world, of).moving.as_ref().filter(|moving| moving.pivots);
         let there = |copy: &u64| self.written.contains_key(copy) && !self.behind.contains(copy);
         moving.map(|moving| moving.to.copy).filter(there).unwrap_or(copies(world, of).counts)
     }
 
-    /// Does what a host does for an errand, if it sees the files that are to be copied; the answer is what it tells.
+    /// Acts as a host that works on a copy, and returns its report. `is_seen`: whether the host has the source files.
     fn carry_out(&mut self, errand: &Errand, is_seen: bool) -> Copied {
         let copy = errand.to.copy;
         if self.written.contains_key(&copy) && !self.behind.contains(&copy) {
@@ -446,10 +446,10 @@ impl Disks {
 proptest! {
     #![proptest_config(ProptestConfig { cases: 128, ..ProptestConfig::default() })]
 
-    /// Guests write, end and start, hosts copy and remove, are lost and come back, and what they say comes late: a guest
-    /// always finds what was written last.
+    /// Guests write, stop and start. Hosts copy and remove files, are lost, return, and report late. The current copy
+    /// always has the last write.
     #[test]
-    fn a_guest_finds_all_that_it_has_written(
+    fn moves_never_lose_a_write(
         own in any::<bool>(), attached in any::<bool>(),
         steps in prop::collection::vec((0_u8..10, 0_usize..4), 1..80),
     ) {
@@ -465,7 +465,7 @@ proptest! {
             let moving = errand(&world);
             match (verb, moving) {
                 (0, _) => drop(relocate(&mut world, of, [Some("a"), Some("b"), Some("c"), None][which])),
-                // A host goes on with the copy, and tells at once, or later.
+                // A host continues the copy and reports at once or later.
                 (1 | 2, Some(errand)) => {
                     let is_first = world.state.files_to_copy(id(1)).next().is_some();
                     let is_seen = errand.from.pool.is_some() || is_first;
@@ -486,19 +486,19 @@ proptest! {
                     disks.written.retain(|copy, _| !gone.contains(&(of, *copy)));
                     world.node(Command::Volume(VolumeCommand::Removed(gone))).unwrap();
                 }
-                // The host with the VM may come back later than the others.
+                // The VM's host may return later than the others.
                 (6, _) => {
                     world.tick(600_000);
                     let back = if which == 0 { 2..=3 } else { 1..=3 };
                     back.for_each(|host| drop(world.node(grant(host)).unwrap()));
                 }
-                // The guest writes. A copy that is made meanwhile falls behind, or has it too.
+                // The guest writes to the current copy.
                 (7, _) if own || world.state.volumes[&id(1)].attached.is_some() => {
                     disks.last += 1;
                     let counts = disks.counts(&world, of);
                     disks.written.insert(counts, disks.last);
                 }
-                // It ends or starts, whatever is under way.
+                // The guest stops or starts, even during a move.
                 (8, _) => {
                     let Some(row) = world.state.instance_of(id(1)).cloned() else { continue };
                     let (vm, operation) = (id(1), id(1_000 + u128::from(world.state.index)));

@@ -49,7 +49,7 @@ fn files() -> Files {
     Files { of: Whose::Vm(id(1)), copy: 0, pool: Some((name("fast"), id(7))) }
 }
 
-/// The hosts that are to remove the disks now.
+/// The hosts that should remove the disks now.
 fn removers(world: &World) -> Vec<u128> {
     (1..=3).filter(|host| world.state.files_to_remove(id(*host)).eq([files()])).collect()
 }
@@ -63,7 +63,7 @@ fn remove(world: &mut World) {
     assert_eq!(world.state.operations[&id(9)].status, Status::Done);
 }
 
-/// The hosts that are asked within 100 s, while all renew their leases.
+/// The hosts that are asked to remove the disks within 100 s, while all renew their leases.
 fn removers_in_turn(world: &mut World) -> Vec<u128> {
     let mut all = Vec::new();
     for _ in 0..20 {

@@ -1,4 +1,4 @@
-//! What is rented for a VM, what is not, and what becomes of it.
+//! Rented machines: choice of the type, prices, limits and lifecycle.
 
 use novacron_domain::{
     Revision, State,
@@ -56,7 +56,7 @@ pub fn see(world: &mut World, n: u128, observed: Observed, failure: Option<Failu
     world.node(Command::Instance(InstanceCommand::Report(vec![report]))).unwrap();
 }
 
-/// A VM that runs in the zone.
+/// Creates a VM, places it in the zone and reports it as running.
 pub fn run(world: &mut World, n: u128, spec: VmSpec) {
     create(world, n, spec).unwrap();
     place(world, n, ZONE);
@@ -68,7 +68,8 @@ pub fn machine(state: &State, n: u128) -> Option<String> {
     Some(format!("{} {}", rental.machine, per_hour(rental.price_micros_per_hour)))
 }
 
-/// The machine that a VM of this size gets, or why it gets none. The entry that places it comes to the same.
+/// Checks the machine type that a VM gets, or the reason why it gets none. The placement must agree with
+/// `State::rental`.
 fn check(mut world: World, spec: VmSpec, expected: &str) {
     create(&mut world, 1, spec).unwrap();
     let found = world.state.rental(&world.state.vms[&id(1)], &world.state.hosts[&id(ZONE)]);
@@ -87,7 +88,7 @@ pub fn opened() -> World {
 }
 
 #[test]
-fn a_project_is_offered_only_providers_that_there_are() {
+fn unknown_provider_cannot_be_offered() {
     let allowance = Allowance { vm_price_micros_per_hour: 1, price_micros_per_hour: 1 };
     let refused = opened().offer("cluod", allowance).unwrap_err();
     assert_eq!(refused.message, "there is no provider cluod");
@@ -142,19 +143,19 @@ fn adjust(percent: i32) -> ProviderCommand {
 }
 
 #[test]
-fn corrected_prices_count_and_outlast_a_reading() {
+fn price_corrections_apply_and_survive_a_refresh() {
     let set = |machine, price| set_price("north", machine, price);
     let cases = [
         (vec![], "m1 0.01/h"),
         (vec![adjust(-12)], "m1 0.0088/h"),
         (vec![adjust(-12), adjust(0)], "m1 0.01/h"),
         (vec![adjust(900)], "too expensive (m1 costs 0.10/h)"),
-        // Another type is the cheapest then.
+        // Another type becomes the cheapest.
         (vec![set("m1", Some(40_000))], "m2 0.03/h"),
         (vec![set("m1", Some(40_000)), adjust(-50)], "m2 0.015/h"),
         (vec![adjust(50), set("m4", Some(9_000))], "m4 0.009/h"),
         (vec![set("m4", Some(9_000)), set("m4", None)], "m1 0.01/h"),
-        // It had no price, and was never chosen.
+        // `m0` has no list price, so it is chosen only after one is set.
         (vec![set("m0", Some(1))], "m0 0.000001/h"),
     ];
     for (corrections, expected) in cases {
@@ -210,7 +211,7 @@ fn prices_are_in_the_currency_that_was_chosen() {
     world.open_account();
     create(&mut world, 1, renting(90_000)).unwrap();
     place(&mut world, 1, ZONE);
-    // What people have entered would be worth something else.
+    // Another currency would change the value of the prices and limits that admins have entered.
     let refused = world.admin(set("USD", 1_000_000)).unwrap_err();
     let why = "provider cloud has prices or limits in EUR; remove them first";
     assert_eq!((refused.reason, &*refused.message), (Reason::CurrencyInUse, why));
@@ -221,7 +222,7 @@ fn prices_are_in_the_currency_that_was_chosen() {
     assert_eq!(machines, ["m1 0.0092/h", "m1 0.009501/h"]);
 }
 
-/// Who changes something else has not looked at prices that have changed a lot.
+/// An unrelated command must not accept a large price change, which the admin has not reviewed.
 #[test]
 fn only_an_update_accepts_prices() {
     let (provider, region) = (id(1), "north".to_owned());
@@ -239,8 +240,8 @@ fn only_an_update_accepts_prices() {
 }
 
 #[test]
-fn what_is_left_is_rented_once() {
-    // How much may be spent by the project and by all, and how many VMs of 0.01/h get a machine.
+fn placements_in_one_entry_respect_the_spending_limits() {
+    // The project's limit, the provider's limit, and how many VMs at 0.01/h get a machine.
     let cases = [
         (100_000, Spend { vcpus: 16, price_micros_per_hour: 200_000 }, 5),
         (20_000, Spend { vcpus: 16, price_micros_per_hour: 200_000 }, 2),
@@ -260,7 +261,7 @@ fn what_is_left_is_rented_once() {
         for n in 1..=5 {
             create(&mut world, n, renting(10_000)).unwrap();
         }
-        // All of them in one entry, by a plan that saw room for each.
+        // One entry proposes all five placements. Each would fit by itself.
         let rows = (1..=5).map(|n| Place { vm: id(n), instance: id(200 + n), host: id(ZONE) });
         world.node(Command::Instance(InstanceCommand::Place(rows.collect()))).unwrap();
         assert_eq!(world.state.instances_on(id(ZONE)).count(), expected, "{project} {limit:?}");
@@ -269,9 +270,9 @@ fn what_is_left_is_rented_once() {
     }
 }
 
-/// Nodes of protocol 4 stop at a word that they do not know.
+/// Nodes of protocol 4 cannot decode the field `refused`.
 #[test]
-fn a_refusal_is_told_in_protocol_5_only() {
+fn report_of_a_refusal_requires_protocol_5() {
     for (refused, expected) in [(false, PROTOCOL_OLDEST), (true, 5)] {
         let failure = Some(Failure { permanent: false, message: "full".to_owned(), refused });
         let report = Report { failure, ..Report::seen(id(1), Revision::ZERO, Observed::Absent) };
@@ -281,7 +282,7 @@ fn a_refusal_is_told_in_protocol_5_only() {
 }
 
 #[test]
-fn a_refused_machine_is_sought_elsewhere() {
+fn refused_machine_is_replaced_by_another_type_or_zone() {
     let mut world = opened();
     drive(&mut world);
     create(&mut world, 1, renting(90_000)).unwrap();
@@ -292,23 +293,23 @@ fn a_refused_machine_is_sought_elsewhere() {
     see(&mut world, 1, Observed::Absent, Some(failure));
     assert_eq!(machine(&world.state, 1), None);
     assert_eq!(world.state.rented_from(id(1)), Spend::default());
-    // Here it is the next type that has room, and there the same one.
+    // This zone now uses the next type, and the other zone still uses the first.
     place(&mut world, 1, ZONE);
     let second = world.state.instance_of(id(1)).unwrap().rental.clone().unwrap();
     assert_eq!((&*second.machine, second.since > first.since), ("m2", true), "under a new key");
     create(&mut world, 2, renting(90_000)).unwrap();
     place(&mut world, 2, 12);
     assert_eq!(machine(&world.state, 2).as_deref(), Some("m1 0.01/h"));
-    // It is asked for again later.
+    // The refused type is tried again later.
     world.tick(600_000);
     create(&mut world, 3, renting(90_000)).unwrap();
     place(&mut world, 3, ZONE);
     assert_eq!(machine(&world.state, 3).as_deref(), Some("m1 0.01/h"));
 }
 
-/// Its report may be on its way while the VM is being deleted.
+/// An earlier report may still be in flight when the deletion starts.
 #[test]
-fn only_a_release_ends_what_was_rented() {
+fn only_a_release_ends_a_rental() {
     let cannot = || Failure { permanent: true, message: "no image".to_owned(), refused: false };
     let full = || Failure { refused: true, ..cannot() };
     let locked = || Failure { permanent: false, ..cannot() };
@@ -341,7 +342,7 @@ fn only_a_release_ends_what_was_rented() {
 }
 
 #[test]
-fn what_somebody_ended_is_not_rented_again_unasked() {
+fn machine_terminated_externally_is_replaced_only_on_request() {
     for (failover, expected) in [(Failover::Stay, Some(Phase::Failed)), (Failover::Rebuild, None)] {
         let mut world = opened();
         drive(&mut world);
@@ -355,7 +356,7 @@ fn what_somebody_ended_is_not_rented_again_unasked() {
         let Some(row) = row else { continue };
         assert_eq!(world.state.next_action(&row), Action::Rest);
         assert_eq!(world.state.rented_from(id(1)), Spend::default(), "nobody pays for it");
-        // Whoever starts it rents another machine, if that is still allowed.
+        // A start rents another machine, if the limits still allow it.
         world.admin(Command::Vm(VmCommand::Start { vm: id(1), operation: id(900) })).unwrap();
         for (vm_price_max, expected) in [(9_999, None), (10_000, Some("m1 0.01/h"))] {
             world.allow(vm_price_max, 100_000);
@@ -368,9 +369,9 @@ fn what_somebody_ended_is_not_rented_again_unasked() {
     }
 }
 
-/// Otherwise it would fail for ever, since an instance keeps what its image was called.
+/// An instance keeps the image name that it was placed with, so it would otherwise fail for ever.
 #[test]
-fn a_machine_that_cannot_be_made_is_chosen_anew_by_a_start() {
+fn start_chooses_a_new_machine_after_a_permanent_failure() {
     let mut world = opened();
     drive(&mut world);
     create(&mut world, 1, renting(90_000)).unwrap();
@@ -394,9 +395,9 @@ pub fn resize(world: &mut World, vcpus: u32) -> Result<(), Rejected> {
     world.admin(Command::Vm(VmCommand::Update { vm: id(1), patch, etag: None })).map(drop)
 }
 
-/// Otherwise a project could rent without limit, by making what runs smaller.
+/// Otherwise a project could exceed its limit by shrinking the specs of running VMs.
 #[test]
-fn a_vm_counts_as_it_runs_until_it_starts_with_another_size() {
+fn shrunk_vm_keeps_its_price_until_it_restarts() {
     let mut world = opened();
     drive(&mut world);
     run(&mut world, 1, VmSpec { vcpus: 2, ..renting(90_000) });
@@ -429,14 +430,14 @@ fn a_rented_vm_gets_another_machine_with_another_size() {
     let refused = resize(&mut world, 4).unwrap_err();
     let why = "host z11 cannot run the VM in this size: it is too expensive (m4 costs 0.05/h)";
     assert_eq!((refused.reason, &*refused.message), (Reason::HostUnfit, why));
-    // Who thinks better of it before the next start does not pay for more.
+    // Undoing the resize before the next start restores the old price.
     resize(&mut world, 1).unwrap();
     assert_eq!(machine(&world.state, 1).as_deref(), Some("m1 0.01/h"));
 }
 
-/// Two clusters may have the same machines in their rows then, and no cloud refuses a stale fence.
+/// After a recovery two clusters may claim the same machines, and no cloud refuses a stale fence.
 #[test]
-fn after_a_recovery_nothing_is_rented_before_a_person_agrees() {
+fn after_a_recovery_nothing_is_rented_until_an_admin_confirms() {
     let mut world = opened();
     drive(&mut world);
     run(&mut world, 1, renting(90_000));
@@ -467,7 +468,7 @@ fn after_a_recovery_nothing_is_rented_before_a_person_agrees() {
     assert_eq!(machine(&world.state, 2).as_deref(), Some("m1 0.01/h"));
 }
 
-/// Several requests are refused at one moment, each in words of its own.
+/// Several requests may be refused at once, each with a different message.
 #[test]
 fn the_first_refusal_of_credentials_is_kept() {
     let mut world = opened();
@@ -484,7 +485,7 @@ fn the_first_refusal_of_credentials_is_kept() {
 }
 
 #[test]
-fn an_account_is_there_once_and_goes_when_it_is_empty() {
+fn account_is_unique_and_can_be_deleted_only_when_empty() {
     let mut world = opened();
     let why = "region north of account 1234 belongs to provider cloud already; use that one";
     for url in ["", "https://another.name/"] {

@@ -1,4 +1,4 @@
-//! After a restore, hosts may have VMs that came to them after the backup.
+//! After a restore, hosts may have VMs that moved to them after the backup.
 
 use novacron_domain::{
     envelope::Command,
@@ -76,7 +76,7 @@ fn a_stray_is_given_up_only_for_an_instance_that_was_seen() {
 
 #[test]
 fn a_guest_that_was_migrated_after_the_backup_keeps_running() {
-    // The second VM fills host 2 as far as the backup knows.
+    // According to the backup, the second VM fills host 2.
     let large = VmSpec { memory_mib: 1024, ..spec() };
     let mut world = restored(running_as(&[(1, 1), (2, 2)], &large));
     report(&mut world, id(1), Observed::Absent, 0);
@@ -86,7 +86,7 @@ fn a_guest_that_was_migrated_after_the_backup_keeps_running() {
     let vm = &world.state.vms[&id(1)];
     assert_eq!(world.state.host_of(vm).unwrap().id, id(2));
     assert_eq!((world.state.phase(vm), action(&world, 1)), (Phase::Running, Action::Rest));
-    // Host 1 sets its old instance aside.
+    // Host 1 keeps its old instance as orphaned disks.
     assert_eq!(world.state.stray_action(id(1), STOPPED), StrayAction::SetAside);
 }
 

@@ -1,4 +1,4 @@
-//! One of every command, with every field that the first release wrote. `encoding.rs` finds out which are missing.
+//! A sample of every command, with every field that the first release wrote. `encoding.rs` checks that none is missing.
 
 use std::{net::Ipv6Addr, sync::Arc};
 
@@ -38,7 +38,7 @@ use novacron_domain::{
 
 use crate::world::{account, founding, grant, health, id, image, join, name, spec};
 
-/// One of every command, noun by noun.
+/// A sample of every command, grouped by resource.
 pub fn commands() -> Vec<Command> {
     let mut all = vec![founding(PROTOCOL_VERSION)];
     all.extend(cluster().map(Command::Cluster));

@@ -1,4 +1,4 @@
-//! Sessions: a code opens one once, they end when nobody uses them and with their credential, and are of nobody else.
+//! Sessions: a code opens only one. Each belongs to one credential, and ends with it or when idle.
 
 use novacron_domain::{
     credential::CredentialCommand,
@@ -18,7 +18,7 @@ fn key(credential: u128, secret: &str) -> SessionKey {
     (id(credential), Digest::sha256(secret.as_bytes()))
 }
 
-/// Has a credential ask; why it was refused.
+/// Sends the command with credential `by`. Returns the reason if it is refused.
 fn ask(world: &mut World, by: u128, command: SessionCommand) -> Option<Reason> {
     let by: CredentialId = id(by);
     let applied = world.apply(Principal::Credential(by), None, Command::Session(command));
@@ -36,7 +36,7 @@ fn is_open(world: &World, secret: &str) -> bool {
 }
 
 #[test]
-fn a_code_opens_one_session_in_time() {
+fn code_opens_one_session_before_it_expires() {
     let mut world = World::new();
     for code in ["a", "b"] {
         assert_eq!(
@@ -56,7 +56,7 @@ fn a_code_opens_one_session_in_time() {
 }
 
 #[test]
-fn a_session_ends_when_nobody_uses_it() {
+fn idle_session_expires() {
     let mut world = World::new();
     for secret in ["used", "left"] {
         assert_eq!(open(&mut world, secret, None), None);
@@ -69,7 +69,7 @@ fn a_session_ends_when_nobody_uses_it() {
     assert_eq!(ask(&mut world, VIEWER, renew()), None);
     world.tick(SESSION_IDLE_MS - SESSION_STEP_MS);
     assert!(is_open(&world, "used") && !is_open(&world, "left"));
-    // The next one that is opened clears the table.
+    // Opening a session prunes the expired ones.
     assert_eq!(open(&mut world, "new", None), None);
     assert_eq!(world.state.sessions.len(), 2);
     assert_eq!(ask(&mut world, VIEWER, SessionCommand::End { session: key(VIEWER, "used") }), None);
@@ -77,7 +77,7 @@ fn a_session_ends_when_nobody_uses_it() {
 }
 
 #[test]
-fn a_session_is_of_one_credential_and_ends_with_it() {
+fn session_belongs_to_one_credential_and_ends_with_it() {
     let mut world = World::new();
     assert_eq!(open(&mut world, "one", None), None);
     for command in [

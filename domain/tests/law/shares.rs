@@ -1,4 +1,4 @@
-//! One project at its limits leaves room for the others.
+//! A project at its limits leaves capacity for the others.
 
 use std::sync::Arc;
 
@@ -29,7 +29,7 @@ use crate::{
     world::{World, apply_as, id, name, spec, with_rows},
 };
 
-/// Each project with the number of its admin's credential, and of its VM.
+/// A project's name, and the number of both its admin's credential and its VM.
 const RED: (&str, u128) = ("red", 50);
 const BLUE: (&str, u128) = ("blue", 51);
 

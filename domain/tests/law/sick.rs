@@ -1,4 +1,4 @@
-//! A provider that does not answer holds nobody else up.
+//! An unreachable provider does not delay operations on other hosts.
 
 use novacron_domain::{
     envelope::Command,
@@ -55,7 +55,7 @@ fn see(world: &mut World, n: u128, observed: Observed, failure: Option<Failure>)
     world.node(Command::Instance(InstanceCommand::Report(vec![report]))).unwrap();
 }
 
-/// How many workers are busy, and how far the operations are.
+/// Checks the number of busy workers and the status of each operation.
 #[track_caller]
 fn check(world: &World, busy: u64, expected: &[(u128, Status)]) {
     let state = &world.state;
@@ -65,7 +65,7 @@ fn check(world: &World, busy: u64, expected: &[(u128, Status)]) {
 }
 
 #[test]
-fn what_is_done_with_rented_machines_needs_no_worker() {
+fn operations_on_rented_machines_need_no_worker() {
     use Status::{Done, Queued, Running};
     let mut world = begin();
     (1..=3).for_each(|n| create(&mut world, n, renting(10_000), ZONE));
@@ -73,14 +73,14 @@ fn what_is_done_with_rented_machines_needs_no_worker() {
     (4..=5).for_each(|n| create(&mut world, n, spec(), OWN));
     check(&world, 1, &[(104, Running), (105, Queued)]);
 
-    // Whoever gets no machine there, and comes to an own host, waits like the others.
+    // A VM that the provider refuses, and that is then placed on a local host, queues for a worker.
     let message = "InsufficientInstanceCapacity".to_owned();
     let refused = Failure { permanent: false, message, refused: true };
     see(&mut world, 3, Observed::Absent, Some(refused));
     place(&mut world, 3, OWN);
     check(&world, 1, &[(103, Queued), (104, Running), (105, Queued)]);
 
-    // A guest gets all of its time to shut down from when it is asked to.
+    // The shutdown timeout starts when the guest is asked to stop.
     see(&mut world, 1, Observed::Running, None);
     world.tick(5_000);
     let stop = VmCommand::Stop { vm: id(1), force: false, operation: id(301) };
@@ -88,7 +88,7 @@ fn what_is_done_with_rented_machines_needs_no_worker() {
     check(&world, 1, &[(101, Done), (301, Running)]);
     assert_eq!(world.state.vms[&id(1)].stopping_since_ms, world.state.now_ms);
 
-    // What no node drives nobody works on.
+    // Operations on hosts without a lease return to the queue.
     world.tick(60_000);
     check(&world, 0, &[(102, Queued), (104, Queued), (301, Queued)]);
 }

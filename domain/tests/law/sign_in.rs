@@ -1,4 +1,4 @@
-//! Whoever signs in has the role of a member, where they want it, and as long as the member has it.
+//! Sign-in: a user gets a member's role in the chosen scope, for as long as the member has that role.
 
 use novacron_domain::{
     Revision,
@@ -24,7 +24,7 @@ fn scope(project: &str) -> Scope {
     if project.is_empty() { Scope::Cluster } else { Scope::Project(name(project)) }
 }
 
-/// A group if the name begins with `#`, and else a person.
+/// A group if the name begins with `#`, otherwise a user.
 fn member(project: &str, who: &str) -> MemberKey {
     let who = match who.strip_prefix('#') {
         Some(group) => Who::Group(group.to_owned()),
@@ -50,7 +50,7 @@ fn issuer(called: &str) -> Command {
     })))
 }
 
-/// Projects red and blue, and people of an issuer with roles there and in the cluster.
+/// A cluster with projects red and blue, and an issuer whose users and groups have roles in them and in the cluster.
 fn world() -> World {
     let mut world = World::new();
     for project in ["red", "blue"] {
@@ -66,7 +66,7 @@ fn world() -> World {
     world
 }
 
-/// Signs somebody in with the n-th token; the credential, or why there is none.
+/// Signs a user in with the n-th token. Returns the credential, or the reason for the refusal.
 fn sign_in(
     world: &mut World,
     n: u128,
@@ -97,10 +97,10 @@ fn is_valid(world: &World, n: u128) -> bool {
 }
 
 #[test]
-fn people_have_the_highest_role_where_they_want_one() {
+fn user_gets_the_highest_role_in_the_chosen_scope() {
     let mut world = world();
     let nobody = Err(Reason::PermissionDenied);
-    // Who signs in, their groups, the project that they choose; where they have which role then.
+    // The user, their groups, the chosen project, and the resulting scope and role.
     for (n, (subject, groups, project, expected)) in (100..).zip([
         ("root", vec![], "", Ok(("", ADMIN))),
         ("root", vec![], "red", Ok(("red", ADMIN))),
@@ -125,7 +125,7 @@ fn people_have_the_highest_role_where_they_want_one() {
 }
 
 #[test]
-fn a_login_ends_with_the_role_that_it_has() {
+fn login_ends_when_its_role_changes() {
     let change = |member, role| Command::Member(MemberCommand::Set { member, role });
     let remove = |member| Command::Member(MemberCommand::Remove { member });
     let staff = member("", "#staff");
@@ -143,7 +143,7 @@ fn a_login_ends_with_the_role_that_it_has() {
         world.admin(what.clone()).unwrap();
         assert_eq!(is_valid(&world, 100), !ends, "{what:?}");
     }
-    // Who signs in to a project that gets the name of one that is gone has no role in it.
+    // A new project does not inherit the members of a deleted one with the same name.
     let mut world = world();
     sign_in(&mut world, 100, "ann", &[], "red").unwrap();
     for command in
@@ -156,7 +156,7 @@ fn a_login_ends_with_the_role_that_it_has() {
 }
 
 #[test]
-fn a_token_signs_in_once_and_for_a_while() {
+fn token_signs_in_once_and_the_login_expires() {
     let mut world = world();
     sign_in(&mut world, 100, "root", &[], "").unwrap();
     assert_eq!(sign_in(&mut world, 100, "root", &[], ""), Err(Reason::Unauthenticated));
@@ -170,26 +170,26 @@ fn a_token_signs_in_once_and_for_a_while() {
     }
     assert_eq!(sign_in(&mut world, 999, "root", &[], ""), Err(Reason::LimitReached));
     sign_in(&mut world, 1_000, "ann", &[], "").unwrap();
-    // What was long ago is forgotten.
+    // Logins that expired long ago are deleted.
     world.tick(3 * 24 * 3_600_000);
     sign_in(&mut world, 1_001, "root", &[], "").unwrap();
     assert!(!world.state.credentials.contains_key(&id(100)));
 }
 
 #[test]
-fn people_sign_out_for_themselves() {
+fn users_can_sign_out_only_themselves() {
     let mut world = world();
     sign_in(&mut world, 100, "root", &[], "").unwrap();
     sign_in(&mut world, 101, "ann", &[], "").unwrap();
     let sign_out = |n| Command::Credential(CredentialCommand::SignOut { credential: id(n) });
     let denied = Some(Reason::PermissionDenied);
-    // Who asks, and for whom. The first one did not come by signing in.
+    // The caller, and the credential to sign out. Credential 1 is not a login.
     for (by, of, expected) in [(1, 1, denied), (100, 101, denied), (101, 101, None)] {
         let answer = world.apply(Principal::Credential(id(by)), None, sign_out(of));
         assert_eq!(answer.reply.err().map(|refused| refused.reason), expected, "{by} {of}");
     }
     assert!(is_valid(&world, 100) && !is_valid(&world, 101));
-    // People who sign in are not there when their provider is not.
+    // A login does not count as a remaining admin, because its identity provider may be down.
     let revoke = Command::Credential(CredentialCommand::Revoke { credential: id(1) });
     assert_eq!(world.admin(revoke).unwrap_err().reason, Reason::LastAdmin);
 }
@@ -204,7 +204,7 @@ fn an_emergency_lasts_an_hour_and_replaces_no_admin() {
         secret_sha256: Digest::sha256(b"secret"),
     };
     let command = Command::Credential(CredentialCommand::Emergency(Box::new(emergency)));
-    // Nodes know who is root on them. Nobody else can say so, an admin neither.
+    // Only a node can verify that a caller is root on it, so even an admin cannot send this command.
     assert_eq!(world.admin(command.clone()).unwrap_err().reason, Reason::PermissionDenied);
     world.node(command).unwrap();
     let row = &world.state.credentials[&id(100)];

@@ -1,4 +1,4 @@
-//! Why a zone rents nothing, and for how long.
+//! Shortages at a provider: what they close in a zone, and for how long.
 
 use novacron_domain::{
     envelope::Command,
@@ -31,7 +31,7 @@ fn zone(world: &World) -> &Zone {
 }
 
 #[test]
-fn the_shortage_decides_what_is_closed_and_for_how_long() {
+fn kind_of_shortage_decides_scope_and_duration_of_the_closure() {
     for (shortage, closes_others, minutes) in
         [(None, false, 10), (Some(Shortage::Quota), false, 2), (Some(Shortage::Zone), true, 2)]
     {

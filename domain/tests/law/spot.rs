@@ -1,4 +1,4 @@
-//! Spot machines: what they cost, and what becomes of a VM whose provider takes its machine back.
+//! Spot machines: prices and preemption.
 
 use novacron_domain::{
     envelope::Command,
@@ -15,7 +15,7 @@ use crate::{
     world::{World, id, name, renting},
 };
 
-/// The price of a spot machine with one CPU; there are none with four.
+/// The spot price per CPU, micros per hour. The type with four CPUs has no spot price.
 const SPOT: u64 = 4_000;
 
 fn spec(price_max_micros_per_hour: u64) -> VmSpec {
@@ -23,7 +23,7 @@ fn spec(price_max_micros_per_hour: u64) -> VmSpec {
     VmSpec { rent: Some(rent), ..renting(1) }
 }
 
-/// The account, with spot machines.
+/// A cluster whose provider offers spot machines.
 fn offered() -> World {
     let mut world = opened();
     let (provider, region) = (id(1), "north".to_owned());
@@ -72,8 +72,8 @@ fn a_spot_machine_is_chosen_and_counted_by_its_own_price() {
 }
 
 #[test]
-fn the_provider_is_told_the_most_that_a_spot_machine_may_cost_in_dollars() {
-    // The project allows 30,000 for one VM.
+fn maximum_spot_price_is_sent_in_dollars() {
+    // The project allows 30,000 micros per hour for one VM.
     for (price_max, percent, expected) in
         [(20_000, 0, 20_000), (90_000, 0, 30_000), (20_000, -50, 40_000), (20_000, 100, 10_000)]
     {
@@ -90,7 +90,7 @@ fn the_provider_is_told_the_most_that_a_spot_machine_may_cost_in_dollars() {
 }
 
 #[test]
-fn a_vm_whose_machine_is_taken_back_is_made_anew_or_says_why_not() {
+fn preempted_vm_is_rebuilt_or_fails_with_a_reason() {
     let mut world = offered();
     run(&mut world, 1, VmSpec { failover: Failover::Rebuild, ..spec(90_000) });
     let before = world.state.instance_of(id(1)).unwrap().rental.clone().unwrap();
@@ -99,7 +99,7 @@ fn a_vm_whose_machine_is_taken_back_is_made_anew_or_says_why_not() {
     let operation = &world.state.operations[&id(900)];
     let why = "provider cloud took its spot machine back; its disks are made anew from the image";
     assert_eq!((operation.kind, operation.message.as_str()), (Kind::Failover, why));
-    // There are no more of this type for a while, but ordinary ones.
+    // This type is closed for spot machines for a while, but not for on-demand ones.
     place(&mut world, 1, ZONE);
     assert_eq!(machine(&world.state, 1).as_deref(), Some("m2 0.008/h"));
     assert!(world.state.instance_of(id(1)).unwrap().rental.as_ref().unwrap().since > before.since);
@@ -122,9 +122,9 @@ fn a_vm_whose_machine_is_taken_back_is_made_anew_or_says_why_not() {
     assert_eq!(machine(&world.state, 1).as_deref(), Some("m1 0.004/h"));
 }
 
-/// At some clouds a spot machine ends with its guest, which may have done its work.
+/// At some clouds a spot machine ends when its guest shuts down, and the guest may have finished its work.
 #[test]
-fn a_spot_machine_that_was_not_taken_back_is_not_rented_again() {
+fn spot_machine_that_ends_without_preemption_is_not_replaced() {
     let mut world = offered();
     run(&mut world, 1, VmSpec { failover: Failover::Rebuild, ..spec(90_000) });
     see(&mut world, 1, Observed::Absent, None);
@@ -145,7 +145,7 @@ fn a_spot_machine_is_rebooted_in_place() {
 }
 
 #[test]
-fn what_a_spot_machine_cannot_do_is_refused_at_once() {
+fn unsupported_commands_on_spot_machines_are_refused() {
     type Ask = fn(&mut World) -> Result<(), Rejected>;
     let update = |world: &mut World, spec: VmSpec| {
         let patch = Box::new(SpecPatch { whole: Some(spec.into()), ..SpecPatch::default() });
@@ -182,7 +182,7 @@ fn what_a_spot_machine_cannot_do_is_refused_at_once() {
     };
     check(world.admin(Command::Vm(create_stopped)).map(drop), "spec.rent.spot");
 
-    // Nobody has read spot prices there.
+    // This provider has no spot prices.
     let mut without = opened();
     let rent = Rent { provider: Some(name("cloud")), ..spec(90_000).rent.unwrap() };
     let named = VmSpec { rent: Some(rent), ..spec(90_000) };

@@ -1,4 +1,4 @@
-//! Transition tables, whole.
+//! Snapshots of complete tables: state transitions, error codes and settings.
 
 use std::fmt::Write as _;
 
@@ -37,17 +37,17 @@ fn operation_statuses() {
     for from in Status::ALL {
         let to: Vec<_> = Status::ALL.iter().filter(|to| from.may_become(**to)).collect();
         let _ = writeln!(table, "{from:?} -> {to:?}");
-        // Only a person has what is stuck go on.
+        // Stuck is the only final status that can be left, by a user's command.
         assert_eq!(to.is_empty(), from.is_final() && from != Status::Stuck, "{from:?}");
     }
     insta::assert_snapshot!(table);
 }
 
-/// The compiler cannot see that the table of fields is complete: serialization can.
+/// The compiler cannot check that `FIELDS` is complete, so it is compared with a serialized spec.
 #[test]
 fn every_field_of_a_spec_is_in_the_table() {
     let mut whole = spec();
-    // Rules that ask for nothing are not written, nor is what is empty.
+    // Default and empty fields are not serialized, so all of them are set here.
     whole.placement.scoring = Scoring::Pack;
     whole.pool = Some(whole.image.clone());
     whole.rent = Some(Default::default());

@@ -1,4 +1,4 @@
-//! Who has a role in one project does nothing elsewhere, and is not told whether there is an elsewhere.
+//! Project isolation: a member of one project can neither change other projects nor learn whether they exist.
 
 use novacron_domain::{
     Fence,
@@ -74,7 +74,8 @@ fn ask(world: &mut World, who: u128, command: Command) -> Result<(), Rejected> {
     world.apply(Principal::Credential(id(who)), None, command).reply.map(drop)
 }
 
-/// Projects red and blue. Red has people, blue has one of each object, all with the same number.
+/// A cluster with projects red and blue. Red has a credential for each role. Blue has one object of each kind, all with
+/// id 100.
 fn world() -> World {
     let mut world = World::new();
     let roles = [(VIEWER, Role::Viewer), (OPERATOR, Role::Operator), (ADMIN, Role::Admin)];
@@ -95,7 +96,7 @@ fn lock(of: &str, called: &str) -> Command {
     Command::Lock(LockCommand::Acquire { lock, ticket, owner, ttl_ms: 5_000, wait_ms: 0 })
 }
 
-/// Every command on an object of a project, or on the project: the objects have this number.
+/// Every command on project `of` or on its objects with id `n`.
 fn all(n: u128, of: &str) -> Vec<Command> {
     let (vm_id, operation, held) = (id(n), id(n + 5_000), (name(of), name("disk")));
     let vms = [
@@ -155,7 +156,7 @@ fn all(n: u128, of: &str) -> Vec<Command> {
 }
 
 #[test]
-fn what_is_elsewhere_is_answered_like_what_is_missing() {
+fn objects_of_other_projects_look_like_missing_ones() {
     let mut world = world();
     let text = |refused: Rejected, n: u128, of: &str| {
         let id = id::<novacron_domain::id::VmKind>(n).to_string();
@@ -173,9 +174,9 @@ fn what_is_elsewhere_is_answered_like_what_is_missing() {
     }
 }
 
-/// The samples are about the default project, or the cluster; a new command is among them.
+/// The samples concern the default project or the cluster. They cover every command, including future ones.
 #[test]
-fn no_command_reaches_beyond_its_author() {
+fn no_command_reaches_outside_the_callers_project() {
     let mut world = world();
     for command in commands().into_iter().filter(|it| matches!(it.access(), Access::Role(_))) {
         let refused = ask(&mut world, ADMIN, command.clone()).expect_err(&format!("{command:?}"));
@@ -185,7 +186,7 @@ fn no_command_reaches_beyond_its_author() {
 }
 
 #[test]
-fn a_role_in_a_project_allows_this() {
+fn project_roles_allow_only_their_commands() {
     let start = |n| Command::Vm(VmCommand::Start { vm: id(n), operation: id(6_000) });
     let to = |to| {
         let (wish, operation) = (CopyWish::default(), id(6_000));
@@ -198,7 +199,7 @@ fn a_role_in_a_project_allows_this() {
     let delete_image = |n| Command::Image(ImageCommand::Delete { image: id(n) });
     let revoke = |n| Command::Credential(CredentialCommand::Revoke { credential: id(n) });
     let (denied, ok) = (Some(Reason::PermissionDenied), None);
-    // A command, and what a viewer, an operator and an admin of its project are answered.
+    // A command, and the replies to a viewer, an operator and an admin of the project.
     let table = [
         (start(200), [denied, Some(Reason::VmBusy), Some(Reason::VmBusy)]),
         (to(None), [denied, Some(Reason::VmBusy), Some(Reason::VmBusy)]),
@@ -208,7 +209,7 @@ fn a_role_in_a_project_allows_this() {
         (lock("red", "disk"), [denied, ok, Some(Reason::LockHeld)]),
         (image(210, "own", "red"), [denied, ok, Some(Reason::NameTaken)]),
         (image(211, "own", ""), [denied; 3]),
-        // That of the cluster, which all know.
+        // A cluster-wide image, which all projects can see.
         (delete_image(1), [denied; 3]),
         (delete_image(210), [denied, ok, Some(Reason::NotFound)]),
         (credential(220, "job", Role::Admin, "red"), [denied, denied, ok]),
@@ -229,12 +230,12 @@ fn a_role_in_a_project_allows_this() {
             assert_eq!(reason, expected, "{who}: {command:?}: {reply:?}");
         }
     }
-    // A role in the cluster counts in every project.
+    // A cluster-wide role applies in every project.
     ask(&mut world, 2, vm(203, "red", spec())).unwrap();
 }
 
 #[test]
-fn a_project_that_is_made_again_has_no_members() {
+fn recreated_project_has_no_members() {
     let mut world = world();
     let delete = Command::Project(ProjectCommand::Delete { name: name("red") });
     world.admin(image(210, "own", "red")).unwrap();
@@ -244,7 +245,7 @@ fn a_project_that_is_made_again_has_no_members() {
     world.admin(delete).unwrap();
     let gone = world.state.revision();
     world.admin(project("red")).unwrap();
-    // By this its people are told nothing of the one before.
+    // This revision hides the events of the earlier project from the new one's members.
     assert!(world.state.projects[&name("red")].made > gone);
     let refused = ask(&mut world, ADMIN, vm(200, "red", spec())).unwrap_err();
     assert_eq!(refused.reason, Reason::Unauthenticated);
@@ -252,7 +253,7 @@ fn a_project_that_is_made_again_has_no_members() {
 }
 
 #[test]
-fn one_project_leaves_room_for_the_others() {
+fn project_gets_only_its_share_of_images_and_credentials() {
     let mut world = world();
     type Make = fn(u128, &str) -> Command;
     let image: Make = |n, of| image(n, &format!("i{n}"), of);
@@ -268,7 +269,7 @@ fn one_project_leaves_room_for_the_others() {
 }
 
 #[test]
-fn people_come_only_where_others_are_not_reached() {
+fn project_credentials_require_an_isolated_project() {
     let mut world = World::speaking(4);
     world.admin(project("old")).unwrap();
     world.state.protocol_version = 5;
@@ -284,14 +285,14 @@ fn people_come_only_where_others_are_not_reached() {
     assert_eq!(refused.message, "project old has 1 credentials; revoke them first");
     world.admin(Command::Credential(CredentialCommand::Revoke { credential: id(22) })).unwrap();
     world.admin(limits("old", Some(false), None)).unwrap();
-    // An admin of a project does not keep the cluster manageable.
+    // A project's admin does not count as a remaining admin of the cluster.
     world.admin(credential(23, "boss", Role::Admin, "new")).unwrap();
     let last = world.admin(Command::Credential(CredentialCommand::Revoke { credential: id(1) }));
     assert_eq!(last.unwrap_err().reason, Reason::LastAdmin);
 }
 
 #[test]
-fn members_connect_vms_to_what_is_offered() {
+fn members_use_only_offered_bridges_and_pools() {
     let mut world = world();
     let plugged = |bridges: &[&str]| {
         let bridges = bridges.iter().map(|bridge| Network::Bridge(name(bridge)));
@@ -301,7 +302,7 @@ fn members_connect_vms_to_what_is_offered() {
     let (bridges, pools) = ([name("br1")].into(), [name("fast")].into());
     let offers = Offers { bridges, pools, ..Offers::default() };
     world.admin(limits("red", None, Some(offers))).unwrap();
-    // Bridges, a pool, and the field that a member may not fill in like this.
+    // Bridges, a pool, and the field that is refused for a member.
     let table: [(&[&str], &str, &str); 5] = [
         (&[], "", ""),
         (&["br1"], "fast", ""),
@@ -317,7 +318,7 @@ fn members_connect_vms_to_what_is_offered() {
         assert_eq!(field.unwrap_or_default(), wrong);
         ask(&mut world, 2, vm(n + 100, "red", wanted)).unwrap();
     }
-    // What an admin of the cluster has connected stays, and nothing comes to it.
+    // A member may keep a bridge that a cluster admin connected, but may not add one that is not offered.
     let nics = |bridges| SpecPatch { nics: Some(plugged(bridges)), ..SpecPatch::default() };
     let vcpus = SpecPatch { vcpus: Some(2), ..SpecPatch::default() };
     ask(&mut world, OPERATOR, update(402, vcpus)).unwrap();
@@ -338,7 +339,7 @@ fn members_narrow_the_hosts_by_offered_labels() {
         ..PlacementRules::default()
     };
     let serial = "spec.placement.host_labels.serial";
-    // Labels of the host, the domain, and the field that a member may not fill in like this.
+    // Host labels, the domain, and the field that is refused for a member.
     let table: [(&[&str], &str, &str); 5] = [
         (&[], "", ""),
         (&["zone"], "zone", ""),
@@ -353,7 +354,7 @@ fn members_narrow_the_hosts_by_offered_labels() {
         assert_eq!(field.unwrap_or_default(), wrong);
         ask(&mut world, 2, vm(n + 100, "red", wanted)).unwrap();
     }
-    // What an admin of the cluster has asked for stays, and another value would be another host.
+    // A member may keep a label that a cluster admin set, but not change its value, which would select another host.
     let patch = |value| {
         let whole = VmSpec { placement: rules(&["serial"], value, ""), ..spec() };
         SpecPatch { whole: Some(whole.into()), ..SpecPatch::default() }
@@ -364,14 +365,14 @@ fn members_narrow_the_hosts_by_offered_labels() {
 }
 
 #[test]
-fn names_are_taken_in_their_scope_only() {
+fn names_are_unique_only_within_their_scope() {
     let mut world = world();
-    // Those of blue have these names.
+    // Project blue already uses these names.
     ask(&mut world, ADMIN, credential(30, "them", Role::Viewer, "red")).unwrap();
     ask(&mut world, ADMIN, image(31, "mine", "red")).unwrap();
     world.admin(vm(40, "red", spec())).unwrap();
     ask(&mut world, ADMIN, image(32, "tiny", "red")).unwrap();
-    // Each project has its own, and the cluster's where it has none.
+    // A project's own image takes precedence over the cluster's.
     let table =
         [("red", "mine", 31), ("blue", "mine", 100), ("red", "tiny", 32), ("blue", "tiny", 1)];
     for (n, (of, called, expected)) in (50..).zip(table) {
@@ -380,7 +381,7 @@ fn names_are_taken_in_their_scope_only() {
     }
     let refused = world.admin(vm(60, "default", VmSpec::new(name("mine"), 1, 64))).unwrap_err();
     assert_eq!(refused.violations[0].field, "spec.image");
-    // A VM keeps its image, whatever has its name since: only the first one is a kernel.
+    // A VM keeps its image when a newer one takes the name. Only the cluster's `tiny` is a kernel.
     let cmdline = || SpecPatch { cmdline: Some("quiet".into()), ..SpecPatch::default() };
     world.admin(update(40, cmdline())).unwrap();
     assert_eq!(world.admin(update(52, cmdline())).unwrap_err().reason, Reason::Invalid);

@@ -1,6 +1,5 @@
-//! Transcripts: a conversation with the law, one file per subject, as anybody can read it. A line
-//! that begins with `>` is asked, the lines below it are what was answered. `UPDATE=1` writes the
-//! answers anew; review the difference.
+//! Transcripts: readable scripts for the state machine, one file per subject. A line that begins with `>` is a command,
+//! and the lines below it are the reply. `UPDATE=1` rewrites the replies; review the difference.
 
 use std::{
     fmt::Write as _,
@@ -42,9 +41,8 @@ fn transcripts() {
     }
 }
 
-/// Nodes with older and newer programs agree on the history: what an entry does at a protocol it does for ever. A line
-/// here that a change of the rules changes, and not one of its transcript, means that the change is to wait for the next
-/// protocol.
+/// Older and newer releases must agree on the history, so the effect of an entry at a given protocol never changes. If
+/// a change to a handler alters a hash here while the transcript is unchanged, it must wait for the next protocol.
 #[test]
 fn what_entries_do_at_a_protocol_stays() {
     let mut table = String::new();
@@ -113,7 +111,7 @@ impl Stage {
                 self.world.state.protocol_version = protocol.parse().unwrap();
                 return vec!["ok".into()];
             }
-            // The cluster goes on with its first node, in its next epoch.
+            // Recovers the cluster with its first node, in a new epoch.
             ["recover"] => {
                 let (state, wall_ms) = (&self.world.state, 1_700_000_000_000);
                 let node = novacron_domain::node::Node::clone(&state.nodes[&1]);
@@ -122,7 +120,7 @@ impl Stage {
                 self.world.state = state.alone(anew, wall_ms).skip(state.index + 1);
                 return vec!["ok".into()];
             }
-            // A host falls silent, and the others do not.
+            // This host's lease expires while the others renew theirs.
             ["lapse", host] => {
                 for _ in 0..3 {
                     self.world.tick(7_000);
@@ -133,7 +131,7 @@ impl Stage {
                 }
                 return vec!["ok".into()];
             }
-            // Time goes by, and every host is heard of.
+            // Advances the time while all hosts renew their leases.
             ["pass", seconds] => {
                 for _ in 0..seconds.parse::<u64>().unwrap() / 5 {
                     self.world.tick(5_000);
@@ -213,7 +211,7 @@ impl Stage {
             }
             ["queue", class] => return queue(&self.world.state, class),
             ["show", vm] => return show(&self.world.state, vm),
-            // What another host has of a VM.
+            // Shows the VM's spare instance on another host.
             ["left", vm] => {
                 let state = &self.world.state;
                 let left = state.spare_of(vm_id(vm)).map(|instance| {
@@ -417,7 +415,7 @@ impl Stage {
     }
 }
 
-/// Names are numbered in the order of the alphabet, so that transcripts are stable.
+/// Derives the id from the name, so that transcripts are stable.
 fn vm_id(name: &str) -> VmId {
     id(name.bytes().fold(0, |sum, byte| sum * 256 + u128::from(byte)))
 }
@@ -439,7 +437,7 @@ fn answer(reply: Result<Outcome, Rejected>) -> Vec<String> {
     }
 }
 
-/// A class's workers, and who has and who awaits one.
+/// Shows a class's busy workers and waiting operations.
 fn queue(state: &State, class: &str) -> Vec<String> {
     let class = Class::ALL.into_iter().find(|known| known.as_str() == class).unwrap();
     let waiting: Vec<_> = state.waiting(class).map(|operation| subject(operation)).collect();

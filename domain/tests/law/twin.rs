@@ -1,4 +1,4 @@
-//! Where the guest of a VM may be besides the host that it was placed on.
+//! Duplicate guests: a VM's guest may also exist on a host other than the one that it was placed on.
 
 use std::collections::BTreeSet;
 
@@ -17,7 +17,7 @@ use crate::{
     world::{World, grant, id, name, renting, spec},
 };
 
-/// The cluster after a restore from a backup of now, with all hosts back.
+/// Restores the cluster from a backup of its current state, and grants all hosts new leases.
 pub fn restored(mut world: World) -> World {
     let anew = Anew {
         node: (*world.state.nodes[&1]).clone(),
@@ -32,7 +32,8 @@ pub fn restored(mut world: World) -> World {
     world
 }
 
-/// A backup may be older than the permission to rent for a VM. Who may not rent at all does not wait for providers.
+/// A VM may have been allowed to rent after the backup. If its project may not rent at all, it does not wait for
+/// providers.
 #[test]
 fn a_vm_waits_for_the_providers_that_its_project_may_use() {
     for is_offered in [true, false] {
@@ -65,9 +66,9 @@ fn a_vm_waits_for_the_providers_that_its_project_may_use() {
     }
 }
 
-/// The guest of a twin is ended. What may be all that is left of a VM goes on.
+/// A duplicate is terminated. A machine that may be the VM's only guest keeps running.
 #[test]
-fn a_machine_is_a_twin_while_its_vm_is_elsewhere() {
+fn machine_is_a_duplicate_while_its_vm_is_on_a_reachable_host() {
     let mut world = World::new();
     world.open_account();
     for (vm, spec, host) in
@@ -80,12 +81,12 @@ fn a_machine_is_a_twin_while_its_vm_is_elsewhere() {
     for zone in [11, 12] {
         assert_eq!(twins(&world, zone), [true, false, false, false], "zone {zone}");
     }
-    // Nobody hears of the VM's host.
+    // The VM's host is lost.
     world.tick(600_000);
     assert_eq!(twins(&world, 11), [false; 4]);
 }
 
-/// A cloud's operator may move it there, whose driver is to leave it alone.
+/// The cloud's operator may move a machine to another zone, whose driver must leave it alone.
 #[test]
 fn a_rented_machine_may_be_in_any_zone_of_its_region() {
     let mut world = World::new();

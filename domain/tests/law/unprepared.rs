@@ -58,7 +58,7 @@ fn only_a_vm_that_was_never_reported_leaves_its_lost_host() {
 #[test]
 fn a_restore_leaves_unreported_instances_on_their_hosts() {
     let mut world = World::new();
-    // On such a host, a restore does not renumber the changes of disks.
+    // On a host without this capability, a restore does not renumber the disk changes.
     let (host, fence) = (id(1), world.state.hosts[&id(1)].fence);
     let lacks = [Capability::Disks].into();
     world.node(Command::Host(HostCommand::Capabilities { host, fence, lacks })).unwrap();

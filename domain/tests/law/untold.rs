@@ -1,4 +1,4 @@
-//! What watchers are told of VMs whose host is lost, or is heard of again.
+//! Events for VMs whose host becomes unreachable or reachable again.
 
 use std::collections::BTreeSet;
 
@@ -17,7 +17,7 @@ use crate::world::{World, grant, id, name, spec};
 
 const SECOND: u64 = 1_000;
 
-/// The first host has room for all of them.
+/// A grant that gives host 1 enough capacity for all VMs.
 fn take_up() -> Command {
     let Command::Host(HostCommand::Grant(mut grant)) = grant(1) else { panic!("it is no grant") };
     grant.capacity =
@@ -25,7 +25,7 @@ fn take_up() -> Command {
     Command::Host(HostCommand::Grant(grant))
 }
 
-/// So many VMs on the first host, each with this user data.
+/// A cluster with `vms` running VMs on host 1, each with this user data.
 fn world_with(protocol: u32, vms: u128, user_data: &str) -> World {
     let mut world = World::speaking(protocol);
     world.node(take_up()).unwrap();
@@ -51,7 +51,7 @@ fn world_with(protocol: u32, vms: u128, user_data: &str) -> World {
     world
 }
 
-/// The VMs that the entries after this one tell, each entry by itself.
+/// The VMs in each event after this log index.
 fn told(world: &World, after: u64) -> Vec<BTreeSet<VmId>> {
     let events = world.state.events.iter().filter(|event| event.revision.index() > after);
     let told = events.map(|event| {
@@ -65,7 +65,7 @@ fn told(world: &World, after: u64) -> Vec<BTreeSet<VmId>> {
 }
 
 #[test]
-fn watchers_hear_that_the_vms_of_a_lost_host_are_unknown_and_known_again() {
+fn vms_of_a_lost_host_get_events_on_loss_and_return() {
     for (protocol, is_told) in [(4, false), (5, true)] {
         let mut world = world_with(protocol, 1, "");
         let etag = world.state.vms[&id(100)].revision;
@@ -78,13 +78,13 @@ fn watchers_hear_that_the_vms_of_a_lost_host_are_unknown_and_known_again() {
         world.tick(SECOND);
         assert_ne!(world.state.phase(&world.state.vms[&id(100)]), Phase::Unknown);
         assert_eq!(!told(&world, lost).is_empty(), is_told, "protocol {protocol}");
-        // Who changes it next may do so by the etag that it had.
+        // The VM's etag is unchanged.
         assert_eq!(world.state.vms[&id(100)].revision, etag);
     }
 }
 
 #[test]
-fn no_message_tells_more_than_a_watcher_can_take() {
+fn events_stay_below_the_message_size_limit() {
     const VMS: u128 = 200;
     const MESSAGE_BYTES_MAX: usize = 4 * 1024 * 1024;
     let user_data = "x".repeat(limit::USER_DATA_BYTES_MAX);
@@ -99,7 +99,7 @@ fn no_message_tells_more_than_a_watcher_can_take() {
 }
 
 #[test]
-fn a_vm_that_is_gone_is_not_told() {
+fn deleted_vm_has_no_pending_event() {
     let mut world = world_with(5, 1, "");
     let confirm = HostCommand::ConfirmDead { host: id(1), boot: id(1) };
     world.tick(100 * SECOND);

@@ -1,4 +1,4 @@
-//! Data on volumes and disks stays, whatever is asked of them or of their VM.
+//! Commands on volumes, disks and their VMs never lose data.
 
 use novacron_domain::{
     disk::{Copied, Files, Whose},

@@ -1,4 +1,4 @@
-//! A small cluster to decide on: three hosts, one image, names for everything.
+//! The test fixture: a small cluster with three hosts and one image, and helpers for names and ids.
 
 use newtype_uuid::{GenericUuid, TypedUuid, TypedUuidKind};
 use novacron_domain::{
@@ -25,7 +25,7 @@ use novacron_domain::{
 };
 use uuid::Uuid;
 
-/// The n-th id of a kind, always the same.
+/// The n-th id of a kind. Deterministic.
 pub fn id<K: TypedUuidKind>(n: u128) -> TypedUuid<K> {
     TypedUuid::from_untyped_uuid(Uuid::from_u128(n))
 }
@@ -38,7 +38,7 @@ pub fn spec() -> VmSpec {
     VmSpec::new(name("tiny"), 1, 256)
 }
 
-/// The entry by which a cluster begins, at a protocol.
+/// The command that creates a cluster at this protocol.
 pub fn founding(protocol_version: u32) -> Command {
     Command::Cluster(ClusterCommand::Found(Box::new(Founding {
         cluster: Cluster { id: id(1), name: name("test") },
@@ -79,12 +79,12 @@ pub fn image() -> Command {
     })
 }
 
-/// A VM that may be rented for, at most at this price.
+/// The spec of a VM that may rent a machine up to this price.
 pub fn renting(price_max_micros_per_hour: u64) -> VmSpec {
     VmSpec { rent: Some(Rent { price_max_micros_per_hour, ..Rent::default() }), ..spec() }
 }
 
-/// An account of up to 16 CPUs and 0.20/h in all, with these hosts as its zones.
+/// A provider limited to 16 CPUs and 0.20/h in total, with these hosts as its zones.
 pub fn account(n: u128, called: &str, hosts: &[u128]) -> ProviderCommand {
     let zone = |host: &u128| NewZone {
         host: id(*host),
@@ -104,7 +104,7 @@ pub fn account(n: u128, called: &str, hosts: &[u128]) -> ProviderCommand {
     }
 }
 
-/// What a node says of itself.
+/// A node's health report.
 pub fn health(disk_used_percent: u8) -> Health {
     Health {
         disk_used_percent,
@@ -117,7 +117,7 @@ pub fn health(disk_used_percent: u8) -> Health {
     }
 }
 
-/// What a machine says that wants to be the node `n2`, `n3` …
+/// The join request of node `n2`, `n3` and so on.
 pub fn join(n: u128, secret_sha256: Digest, protocol_max: u32) -> Join {
     Join {
         secret_sha256,
@@ -130,14 +130,14 @@ pub fn join(n: u128, secret_sha256: Digest, protocol_max: u32) -> Join {
     }
 }
 
-/// What is refused moves the position, the time and the history's hash, and nothing else.
+/// Checks that a refused command changed only the index, the time and the history's hash.
 pub fn check_refusal(before: &State, applied: &Applied) {
     if applied.reply.is_ok() {
         return;
     }
     let mut same = before.clone();
     (same.index, same.chain) = (applied.state.index, applied.state.chain);
-    // Of what is remembered some may be forgotten, and nothing comes.
+    // Stored request ids may expire, but none is added.
     assert!(applied.state.requests.len() <= before.requests.len());
     (same.now_ms, same.requests) = (applied.state.now_ms, applied.state.requests.clone());
     assert_eq!(same, applied.state);
@@ -150,12 +150,12 @@ pub struct World {
 }
 
 impl World {
-    /// Founded, with three hosts, an image, an operator (credential 2) and a viewer (3).
+    /// A new cluster with three hosts, an image, an operator (credential 2) and a viewer (3).
     pub fn new() -> World {
         World::speaking(PROTOCOL_VERSION)
     }
 
-    /// The same, at a protocol.
+    /// Like `new`, at this protocol.
     pub fn speaking(protocol: u32) -> World {
         let mut world = World { state: State::default(), now_ms: 1_000 };
         world.apply(Principal::Founder, None, founding(protocol)).reply.unwrap();
@@ -177,7 +177,7 @@ impl World {
         world
     }
 
-    /// Upgrades the only node, and puts a newer protocol in force.
+    /// Upgrades the only node and raises the protocol.
     pub fn raise(&mut self, to: u32) {
         let health = Box::new(Health { protocol_max: to, ..health(1) });
         self.node(Command::Node(novacron_domain::node::NodeCommand::Report(health))).unwrap();
@@ -246,13 +246,13 @@ impl World {
         self.allow(30_000, 100_000);
     }
 
-    /// Lets the default project spend so much for one VM, and for all, at the provider `cloud`.
+    /// Sets the default project's spending limits at the provider `cloud`: per VM and in total.
     pub fn allow(&mut self, vm_price_micros_per_hour: u64, price_micros_per_hour: u64) {
         let allowance = Allowance { vm_price_micros_per_hour, price_micros_per_hour };
         self.offer("cloud", allowance).unwrap();
     }
 
-    /// Lets the default project rent from this provider alone.
+    /// Allows the default project to rent from this provider only.
     pub fn offer(&mut self, provider: &str, allowance: Allowance) -> Result<Outcome, Rejected> {
         let providers = [(name(provider), allowance)].into();
         self.admin(Command::Project(ProjectCommand::Update {
@@ -264,7 +264,7 @@ impl World {
         }))
     }
 
-    /// Has the n-th host be a zone of that provider.
+    /// Turns host `n` into a zone of the provider `cloud`.
     pub fn rent(&mut self, n: u128) {
         if self.state.providers.is_empty() {
             self.open_account();
@@ -295,8 +295,8 @@ pub fn with_rows(state: &State, rows: impl IntoIterator<Item = Change>) -> State
     loader.finish().unwrap()
 }
 
-/// Applies a command without checking the invariants, which takes long in a large state. Nodes send their commands, and
-/// this credential sends the others.
+/// Applies a command without the invariant checks, which are slow in a large state. Node commands are sent as node 1,
+/// all others with this credential.
 pub fn apply_as(
     applier: &mut Applier,
     credential: u128,

@@ -1,4 +1,5 @@
-//! What came after the first release: volumes, snapshots, clones, disks that move, rented machines, restores from backups.
+//! Commands added after the first release: volumes, snapshots, clones, disk moves, rented machines and restores from
+//! backups.
 
 use novacron_domain::{
     Applier,
@@ -26,7 +27,7 @@ use crate::{
 const DAY_MS: u64 = 86_400_000;
 
 impl RandomCluster {
-    /// One that uses all commands, as far as the protocol knows them. Each third one rents machines.
+    /// A cluster that uses all commands of its protocol. Every third seed also rents machines.
     pub fn with_all_commands(seed: u64, protocol: u32) -> RandomCluster {
         let mut world = World::speaking(protocol);
         if protocol > 4 && seed.is_multiple_of(3) {
@@ -45,7 +46,7 @@ impl RandomCluster {
         self.protocol = to;
     }
 
-    /// Restores the cluster from a backup of now.
+    /// Restores the cluster from a backup of its current state.
     pub fn restore(&mut self) {
         let state = self.state();
         let (node, epoch) = ((*state.nodes[&1]).clone(), state.epoch + 1);
@@ -116,7 +117,7 @@ impl RandomCluster {
         (what, Some(Command::Volume(command)))
     }
 
-    /// Snapshots, and what else is done with the disks that a VM was created with.
+    /// A command about a VM's own disks: a snapshot, rollback, clone, move or resize.
     fn snapshot(&mut self) -> Next {
         let operation = self.new_id(1);
         let Some(row) = self.vm() else { return NOTHING };
@@ -200,7 +201,7 @@ impl RandomCluster {
         ("batch", Some(Command::Vm(batch)))
     }
 
-    /// A node takes up a zone.
+    /// Grants the lease of an unattended zone.
     fn zone(&mut self) -> Next {
         let is_free = |id: &_| {
             let host = self.state().hosts.get(id);
@@ -220,7 +221,7 @@ impl RandomCluster {
         ("zone", Some(Command::Host(HostCommand::Grant(Box::new(grant)))))
     }
 
-    /// A command about something else than VMs and hosts.
+    /// A sample command that is not about VMs, disks, hosts or nodes.
     fn other(&mut self) -> Next {
         let is_other = |command: &Command| {
             !matches!(
@@ -239,7 +240,7 @@ impl RandomCluster {
         ("other", self.chance.of(commands().into_iter().filter(is_other)))
     }
 
-    /// Ends all faults. Hosts then do all that they are asked, until nothing is left or for 20 minutes.
+    /// Heals all faults, then runs until no work is left, for at most 20 minutes of lease time.
     pub fn recover(&mut self) {
         (self.is_healthy, self.silent) = (true, None);
         for key in [Key::VmOperationsWorkers, Key::MigrationsWorkers] {
@@ -292,7 +293,7 @@ impl RandomCluster {
         }
     }
 
-    /// What somebody still waits for.
+    /// Describes all unfinished operations, deletions, detaches, moves and spare instances.
     pub fn unfinished(&self) -> Vec<String> {
         let state = self.state();
         let of_vm = |vm| {
