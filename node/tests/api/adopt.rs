@@ -1,4 +1,4 @@
-//! A VM that was on a host before the cluster knew it becomes one of the cluster's.
+//! Adoption of a foreign VM through the API.
 
 use client::{Client, Error, v1};
 use v1::{hosts_client::HostsClient, vms_client::VmsClient};
@@ -26,8 +26,8 @@ async fn adopt(client: &Client, request: &v1::AdoptVmRequest) -> Result<v1::Outc
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_vm_is_adopted_where_it_is() {
-    // Most nodes do not drive its host.
+async fn foreign_vm_is_adopted_on_its_host() {
+    // Two of the three nodes do not drive the VM's host.
     let lab = Lab::start(3, 3, 0).await;
     let client = &lab.client();
     assert_eq!(foreign(client).await, ["legacy"]);
@@ -36,7 +36,7 @@ async fn a_vm_is_adopted_where_it_is() {
     let found = call!(client, VmsClient<_>, get_adoptable_vm, request).unwrap();
     assert_eq!((&*found.phase, found.lost.len()), ("running", 1));
 
-    // What would be lost is not lost without a word, and a trial changes nothing.
+    // Losses must be accepted explicitly, and a dry run changes nothing.
     let mutation = client.mutation().await.unwrap();
     let request = v1::AdoptVmRequest { mutation, host, domain, ..Default::default() };
     let refused = adopt(client, &request).await.unwrap_err();
@@ -63,7 +63,7 @@ async fn a_vm_is_adopted_where_it_is() {
     assert!(vm.adopted && vm.restart_needed && vm.host == "host-0001", "{vm:?}");
     assert_eq!(foreign(client).await, [""; 0]);
 
-    // From its next start on it is like any other.
+    // After its next start it is an ordinary VM.
     let reboot = v1::RebootVmRequest {
         mutation: client.mutation().await.unwrap(),
         vm: "legacy".to_owned(),

@@ -1,5 +1,4 @@
-//! Alerts on their way: from a guest that was stopped to Debian's Alertmanager, and back; and to a webhook, whatever
-//! becomes of it or of the leader.
+//! Alert delivery: to Debian's Alertmanager, and to a webhook while the webhook or the leader fails.
 
 use std::{
     collections::BTreeMap,
@@ -29,17 +28,17 @@ use crate::{
     tally::Tally,
 };
 
-/// What somebody was told: the rule, of what, and its state.
+/// A received alert: its rule, subject and state.
 type Heard = (String, String, String);
 
-/// Takes what webhooks are told, or does not.
+/// A webhook receiver that records notifications and can inject faults.
 #[derive(Clone, Default)]
 struct Hook(Arc<Mutex<Heart>>);
 
 #[derive(Default)]
 struct Heart {
     heard: Vec<Heard>,
-    /// What becomes of the next that tells of a rule.
+    /// By rule, the fault for the next notification about it.
     faults: BTreeMap<String, Fault>,
     struck: u32,
     held: bool,
@@ -85,7 +84,7 @@ impl Hook {
         };
         match fault {
             Some(Fault::Fails) => StatusCode::SERVICE_UNAVAILABLE,
-            // Its connection breaks.
+            // The panic drops the connection.
             Some(Fault::AnswerLost) => panic!("the answer is lost"),
             Some(Fault::Holds) => {
                 tokio::time::sleep(Duration::from_secs(60)).await;
@@ -95,7 +94,7 @@ impl Hook {
         }
     }
 
-    /// What was told of a rule, in its order.
+    /// The states received for a rule, in order.
     fn heard(&self, rule: &str) -> Vec<String> {
         let heart = self.0.lock().unwrap();
         let of = heart.heard.iter().filter(|(of, ..)| of == rule);
@@ -135,7 +134,6 @@ async fn delete_rule(client: &Client, name: &str) {
     call.await.unwrap();
 }
 
-/// The alerts of a rule.
 async fn alerts(client: &Client, rule: &str) -> Vec<v1::Alert> {
     let page = Some(v1::Page { filter: format!("rule={rule}"), ..Default::default() });
     let request = v1::ListAlertsRequest { page, freshness: None };
@@ -186,7 +184,7 @@ impl Alertmanager {
         Alertmanager { process, address }
     }
 
-    /// What fires there; none while nobody answers.
+    /// The active alerts; empty while Alertmanager is not listening.
     async fn firing(&self) -> Vec<Value> {
         let Ok(mut connection) = TcpStream::connect(&self.address).await else { return Vec::new() };
         let request = "GET /api/v2/alerts?active=true HTTP/1.0\r\n\r\n";
@@ -252,7 +250,7 @@ async fn a_stopped_guest_is_an_alert_in_alertmanager_until_it_runs_again() {
 
 /// docs/alerts.md has a row for each rule of a new cluster.
 #[tokio::test(flavor = "multi_thread")]
-async fn the_first_rules_are_documented() {
+async fn default_rules_are_documented() {
     let page = std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/alerts.md"));
     let page = page.unwrap();
     let lab = Lab::start(1, 1, 0).await;
@@ -273,10 +271,10 @@ async fn the_first_rules_are_documented() {
     lab.cluster.stop().await;
 }
 
-/// Notices, struck: the receiver refuses, takes it and does not say so, or holds it; the leader is lost meanwhile.
+/// Injects faults into notifications: the receiver refuses, loses its response or hangs, or the leader is lost.
 pub async fn strike(tally: &Arc<Tally>) {
     let (hook, url) = Hook::start().await;
-    // It is well, and told after the other.
+    // A healthy receiver, which is notified after the faulty one.
     let (well, url_of_well) = Hook::start().await;
     let receivers = vec![
         receiver("chat", ReceiverKind::Webhook, url),
@@ -314,7 +312,7 @@ pub async fn strike(tally: &Arc<Tally>) {
     }
     assert_eq!(hook.0.lock().unwrap().struck, 3);
 
-    // The next leader does not know what was told, and tells it again.
+    // The new leader does not know that the notification was sent, and repeats it.
     hook.0.lock().unwrap().held = false;
     hook.0.lock().unwrap().faults.insert("lost".to_owned(), Fault::Holds);
     set_rule(&client, "lost", always()).await;

@@ -1,4 +1,4 @@
-//! Nodes that are stopped for a while, as for an upgrade, or with their machine: it harms nobody.
+//! Planned stops of a node, as for an upgrade or a reboot of its machine.
 
 use std::{
     path::Path,
@@ -23,7 +23,7 @@ use crate::{
 
 const PATIENCE: Duration = Duration::from_secs(60);
 
-/// An agent that says that it has cut a host's power, and leaves a file.
+/// A fencing agent that creates the file `sent` and reports success.
 fn agent(host: &str, sent: &Path) -> FencingAgent {
     FencingAgent {
         host: Name::new(host).unwrap(),
@@ -56,7 +56,7 @@ async fn a_node_that_is_stopped_for_a_while_is_not_fenced() {
     lab.image("tiny").await;
     let client = lab.client();
     set(&client, "fencing-after-ms", 3_000).await;
-    // The emptiest host takes the next one: each has one then.
+    // Placement picks the emptiest host, so each host gets one VM.
     let mut web = String::new();
     for name in ["a", "b", "c"] {
         let moves = v1::VmSpec { failover: "rebuild".into(), ..spec() };
@@ -74,7 +74,7 @@ async fn a_node_that_is_stopped_for_a_while_is_not_fenced() {
     assert_eq!(row.status, "ready");
     assert!((60_000..140_000).contains(&row.away_ms), "{row:?}");
     assert_eq!(get(&client, &web).await.unwrap().phase, "running");
-    // One voter is away: the others are needed.
+    // While one voter is absent, neither of the others can be removed.
     let request =
         v1::RemoveNodeRequest { mutation: client.mutation().await.unwrap(), node: "n2".to_owned() };
     let removed = client.call(request, async |channel, request| {
@@ -86,7 +86,7 @@ async fn a_node_that_is_stopped_for_a_while_is_not_fenced() {
     lab.cluster.start_node(2).await.unwrap();
     await_host(&client, away, |host| host.away_ms == 0 && host.fencing == "guard").await;
     await_phase(&client, &web, "running").await;
-    // Who goes without a word is missed.
+    // A node that stops without an announcement is fenced.
     lab.cluster.stop_node(2).await;
     let begun = Instant::now();
     while !sent.exists() {
@@ -97,7 +97,7 @@ async fn a_node_that_is_stopped_for_a_while_is_not_fenced() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn guests_are_shut_down_with_their_machine_and_come_back_with_it() {
+async fn reboot_of_a_machine_shuts_down_and_restarts_its_guests() {
     let drivers: Arc<Mutex<Vec<Arc<dyn Driver>>>> = Arc::default();
     let known = drivers.clone();
     let over = Arc::new(move |host: &mut actors::LocalHost| {

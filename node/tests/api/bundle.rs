@@ -1,4 +1,4 @@
-//! What is gathered for somebody who helps holds what helps, and no secret.
+//! A support bundle has the diagnostic data and no secrets.
 
 use std::path::Path;
 
@@ -61,7 +61,7 @@ async fn a_bundle_has_everything_but_secrets() {
     let metrics = parts.iter().filter(|part| part.name.starts_with("metrics/"));
     assert_eq!(metrics.filter(|part| part.text.contains("novacron_raft_term")).count(), 2);
 
-    // One that is not understood tells only why.
+    // For a configuration that cannot be parsed, only the error is included.
     let broken = format!("[[fencing]]\narguments = [\n\"--password\", \"{}\",\n", SECRETS[1]);
     std::fs::write(file("cluster.toml"), broken).unwrap();
     let parts = gather(&file("cluster.toml"), &cli.common).await;

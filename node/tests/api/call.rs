@@ -1,4 +1,4 @@
-//! A call as the descriptors have it, made with a message from JSON through either face.
+//! Makes API calls from protobuf descriptors and JSON messages, over gRPC or REST.
 
 use client::{Client, Error};
 use http::{Method, StatusCode};
@@ -14,7 +14,7 @@ use tonic::{
 
 use crate::{faces::rest_as, harness::Lab};
 
-/// What a call is: its gRPC path, its messages, and where REST has it.
+/// An API method: its gRPC path, message types and REST route.
 pub struct Call {
     pub grpc: String,
     pub input: MessageDescriptor,
@@ -25,7 +25,7 @@ pub struct Call {
 }
 
 impl Call {
-    /// Reads the HTTP annotation; none for what only gRPC has.
+    /// Reads the HTTP annotation; `None` for a gRPC-only method.
     pub fn read(method: &MethodDescriptor) -> Option<Call> {
         let pool = method.parent_pool();
         let annotation = pool.get_extension_by_name("google.api.http")?;
@@ -129,7 +129,7 @@ pub enum Answer {
 }
 
 impl Answer {
-    /// Without what is told once only, or changes with every look.
+    /// Removes secrets that are returned only once, and fields that change between reads.
     pub fn comparable(mut self) -> Answer {
         if let Answer::Done(Value::Object(fields)) = &mut self {
             fields.remove("bearer");
@@ -137,7 +137,7 @@ impl Answer {
             fields.remove("recoveryKey");
             fields.remove("code");
             fields.remove("expiresAt");
-            // A clock that runs down.
+            // A countdown.
             for guarded in
                 fields.get_mut("guardedHosts").and_then(Value::as_array_mut).into_iter().flatten()
             {
@@ -152,7 +152,7 @@ impl Answer {
     }
 }
 
-/// Messages of whatever kind.
+/// A gRPC codec for messages of any type.
 #[derive(Clone)]
 pub struct Dynamic(pub MessageDescriptor);
 

@@ -1,4 +1,4 @@
-//! Canaries on hosts that are well: their times are metrics. What becomes of others is in the law's tests.
+//! Canaries on healthy hosts export their durations as metrics. Failures are tested in `domain/tests`.
 
 use std::time::{Duration, Instant};
 
@@ -17,7 +17,7 @@ async fn until(what: &str, mut is_so: impl AsyncFnMut() -> bool) {
     }
 }
 
-/// What a node counts under a name, 0 when it does not.
+/// The value of a metric series on the first node; 0 if it is missing.
 async fn counted(lab: &Lab, series: &str) -> f64 {
     let text = scrape(lab, 0).await;
     let line = text.lines().find_map(|line| line.strip_prefix(series));
@@ -35,7 +35,7 @@ async fn failing(client: &Client) -> Vec<String> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn canaries_fly_where_all_is_well() {
+async fn canaries_succeed_on_healthy_hosts() {
     let lab = Lab::start(1, 2, 0).await;
     let client = lab.client();
     set(&client, "canary-interval-ms", 1).await;

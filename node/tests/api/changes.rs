@@ -1,4 +1,4 @@
-//! Changes that come over one stream: each is what the call of its name is, and none is lost or made twice when the
+//! Change streams: each change behaves like the unary call of the same name, and none is lost or repeated when the
 //! stream breaks.
 
 use std::collections::BTreeSet;
@@ -54,14 +54,14 @@ async fn fence(changes: &Changes, change: Change) -> u64 {
     lock(changes, change).await.fence
 }
 
-/// Its reason, and its fields.
+/// The error's reason and its invalid fields.
 fn refused(answer: Result<Answer, Error>) -> (String, Vec<String>) {
     let error = answer.unwrap_err();
     (error.reason(), error.violations().into_iter().map(|(field, _)| field).collect())
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_change_over_a_stream_is_what_its_call_is() {
+async fn streamed_change_behaves_like_its_unary_call() {
     let lab = Lab::start(1, 1, 0).await;
     lab.image("tiny").await;
     let client = lab.client();
@@ -86,7 +86,7 @@ async fn a_change_over_a_stream_is_what_its_call_is() {
     let held = fence(&changes, acquire(&client, "one").await).await;
     let late = release(&client, "one", held - 1).await;
     assert_eq!(refused(changes.make(late).await).0, "FENCED");
-    // Who waits for it is told so at once, and asks again.
+    // A waiter gets an immediate response without the lock, and has to ask again.
     let mut waits = acquire(&client, "one").await;
     if let Change::AcquireLock(asked) = &mut waits {
         asked.wait_ms = 60_000;
@@ -96,14 +96,14 @@ async fn a_change_over_a_stream_is_what_its_call_is() {
     let granted = lock(&changes, waits).await;
     assert!(granted.held && granted.fence > held, "{granted:?}");
 
-    // Who may not is told so, and not that nobody answered.
+    // A caller without permission gets that error, not a connection error.
     let (viewer, _) = lab.client_as("viewer", "looker").await;
     let asked = create(&client, "next", 1).await;
     assert_eq!(refused(viewer.changes().make(asked).await).0, "PERMISSION_DENIED");
     lab.cluster.stop().await;
 }
 
-/// Two hundred at a time, and the node that has them ends: each is made, and made once.
+/// The node stops during 200 concurrent sequences of changes. Each change is applied exactly once.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_stream_that_breaks_loses_nothing_and_repeats_nothing() {
     const LOCKS: usize = 200;
@@ -126,7 +126,7 @@ async fn a_stream_that_breaks_loses_nothing_and_repeats_nothing() {
             })
         })
         .collect();
-    // The client asks the first node first.
+    // The client starts with the first node.
     lab.cluster.stop_node(0).await;
     let mut all = BTreeSet::new();
     for fences in join_all(taken).await {

@@ -1,4 +1,4 @@
-//! A copy of a VM does not take what must be unique to its origin, or the user is warned.
+//! A clone does not inherit settings that must be unique, or the user gets a warning.
 
 use crate::{
     desk::Desk,

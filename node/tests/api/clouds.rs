@@ -1,5 +1,5 @@
-//! Rented machines as people meet them, by the command line: an account is added and offered, and a VM gets a machine there
-//! when no host of the cluster's own takes it.
+//! Rented machines through the CLI: a provider is added and offered to a project, and a VM gets a machine there when no
+//! local host fits.
 
 use std::{path::PathBuf, process::Stdio};
 
@@ -10,11 +10,11 @@ use tokio::process::Command;
 
 use crate::{harness::Lab, scripted::until};
 
-/// The region of the simulated cloud, and what tells this cloud from those of other tests.
+/// The region of the simulated cloud, and an endpoint that no other test uses.
 const REGION: &str = "sim-1";
 const ENDPOINT: &str = "cloud-of-clouds-rs";
 
-/// Somebody at a terminal.
+/// Runs the CLI in a temporary directory.
 struct Shell {
     directory: TempDir,
 }
@@ -26,7 +26,7 @@ impl Shell {
             std::fs::write(directory.path().join(name), bytes).unwrap();
         };
         write("access.json", &serde_json::to_vec(&lab.cluster.access).unwrap());
-        // As Notepad saves it.
+        // With a BOM and CRLF, as Notepad saves it.
         write("token", b"\xef\xbb\xbfsecret\r\n");
         write("empty", b"");
         Shell { directory }
@@ -36,7 +36,7 @@ impl Shell {
         self.directory.path().join(name)
     }
 
-    /// Runs `novacron` with the words of `line`; its exit code, and all that it has said.
+    /// Runs `novacron` with the arguments in `line`. Returns the exit code, and stdout followed by stderr.
     async fn run(&self, line: &str) -> (i32, String) {
         let output = Command::new(env!("CARGO_BIN_EXE_novacron"))
             .args(line.split_whitespace())
@@ -59,7 +59,7 @@ impl Shell {
     }
 }
 
-/// What adds the account, with more options.
+/// The command that creates the provider, with extra options.
 fn create(name: &str, options: &str) -> String {
     format!(
         "provider create {name} --kind simulator --endpoint {ENDPOINT} --region {REGION} --vcpus-max 2 {options}"
@@ -67,7 +67,7 @@ fn create(name: &str, options: &str) -> String {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_vm_gets_a_rented_machine_when_own_hosts_take_it_no_more() {
+async fn vm_gets_a_rented_machine_when_no_local_host_fits() {
     let mut lab = Lab::start(3, 1, 0).await;
     lab.await_voters(3).await;
     let (shell, cloud) = (Shell::of(&lab), Simulated::at(ENDPOINT, REGION));
@@ -109,7 +109,7 @@ async fn a_vm_gets_a_rented_machine_when_own_hosts_take_it_no_more() {
         ),
         ("project update default --rent cloud=0.05/h,0.10/h", 0, ""),
         ("project list -o wide", 0, "cloud=0.05/h,0.10/h"),
-        // Own hosts come first.
+        // Local hosts are preferred.
         (
             "vm create web --image tiny --rent 0.05/h --dry-run",
             0,
@@ -158,7 +158,7 @@ async fn a_vm_gets_a_rented_machine_when_own_hosts_take_it_no_more() {
     }
     shell.check("provider delete cloud", 1, "delete them first").await;
 
-    // The node that drives the zone goes, and another takes over the same machine.
+    // The node that drives the zone stops, and another node takes over the same machine.
     let host = format!("host get cloud-{} -o json", rented[0].zone);
     let driver = async || {
         let text = shell.run(&host).await.1;
@@ -168,7 +168,7 @@ async fn a_vm_gets_a_rented_machine_when_own_hosts_take_it_no_more() {
     };
     let first = driver().await.unwrap();
     let number: usize = first.trim_start_matches('n').parse().unwrap();
-    // The next driver finds the machine in no listing, and has to ask for its id.
+    // The new driver does not find the machine in listings and has to get it by id.
     cloud.hide_machines(true);
     lab.cluster.stop_node(number - 1).await;
     until("another driver", async || driver().await.is_some_and(|node| node != first)).await;
@@ -177,7 +177,7 @@ async fn a_vm_gets_a_rented_machine_when_own_hosts_take_it_no_more() {
     cloud.hide_machines(false);
     assert_eq!(cloud.billed().len(), 1);
 
-    // The provider refuses a resize: the guest runs again, on the machine that it had.
+    // The provider refuses a resize, so the guest restarts on its old machine type.
     cloud.refuse_resize("medium-2", ErrorKind::Permanent);
     for (line, said) in [
         ("vm update web --vcpus 2", ""),
@@ -191,7 +191,7 @@ async fn a_vm_gets_a_rented_machine_when_own_hosts_take_it_no_more() {
 
     shell.check("vm delete web --yes", 0, "").await;
     assert_eq!(cloud.billed().len(), 0, "what nobody wants costs nothing");
-    // Whatever has left it there: once the account is forgotten, nobody would delete it.
+    // A leftover machine blocks the deletion of the provider, because nothing would delete it afterwards.
     let key = Key { since: domain::Fence::new(1, 1), ..rented[0].key.unwrap() };
     let (id, state) = ("m-99".to_owned(), State::Running);
     cloud.rent_elsewhere(Machine { id, state, key: Some(key), ..rented[0].clone() });
@@ -201,9 +201,9 @@ async fn a_vm_gets_a_rented_machine_when_own_hosts_take_it_no_more() {
     lab.cluster.stop().await;
 }
 
-/// A machine that somebody has at the cloud becomes a VM where it is, and counts as a rented one.
+/// An existing cloud machine becomes a VM in place, and counts as rented.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_machine_that_is_there_is_adopted() {
+async fn existing_cloud_machine_is_adopted() {
     let lab = Lab::start(1, 1, 0).await;
     let (endpoint, zone) = ("cloud-of-adopted-machines", "cloud-sim-1a");
     let (shell, cloud) = (Shell::of(&lab), Simulated::at(endpoint, REGION));
@@ -250,7 +250,7 @@ async fn a_machine_that_is_there_is_adopted() {
             2,
             "is VM 0197f6a0-0000-7000-8000-000000000002 of NovaCron cluster",
         ),
-        // Nobody has said that the project may spend anything there.
+        // The provider is not offered to the project yet.
         ("vm adopt ZONE Old_Web web", 1, "which project default may not use"),
         ("project update default --rent cloud=0.05/h,0.10/h", 0, ""),
         ("vm adopt ZONE Old_Web web", 0, "adopted"),

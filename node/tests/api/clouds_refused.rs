@@ -76,12 +76,12 @@ async fn closed_provider_reopens_when_the_cloud_accepts_the_credentials() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn unreleased_machines_are_abandoned_only_on_request() {
-    // Whether the cloud can be asked, the field `abandon`, and whether the provider is deleted.
+    // Whether the cloud responds, the field `abandon`, and whether the provider is deleted.
     for (responds, abandon, is_deleted) in [
         (true, None, false),
         (true, Some(true), true),
         (false, Some(false), false),
-        // As clients did before there was the field.
+        // Older clients do not send the field.
         (false, None, true),
     ] {
         let endpoint = format!("cloud-that-keeps-machines-{responds}-{is_deleted}");

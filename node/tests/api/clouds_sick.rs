@@ -1,4 +1,4 @@
-//! A provider refuses whatever is asked of it, and nobody else waits for that: not with one worker in the whole cluster.
+//! A provider that fails every call does not delay other VMs, even if the cluster has only one worker.
 
 use client::{
     Client,
@@ -16,17 +16,17 @@ use crate::{
     scripted::until,
 };
 
-/// The region of the clouds.
+/// The region of the simulated clouds.
 pub const REGION: &str = "sim-1";
 const WELL: &str = "well";
 const SICK: &str = "sick";
 
-/// The clouds of this test.
+/// An endpoint that no other test uses.
 fn endpoint(provider: &str) -> String {
     format!("{provider}-cloud-of-clouds-sick-rs")
 }
 
-/// Adds providers by name and endpoint, and lets VMs be rented there.
+/// Adds providers by name and endpoint, and offers them to the default project.
 pub async fn open_accounts(client: &Client, accounts: &[(&str, String)]) {
     let mutation = client.mutation().await.unwrap();
     let request = v1::CreateDataKeyRequest { mutation, ..Default::default() };
@@ -63,7 +63,7 @@ pub async fn open_accounts(client: &Client, accounts: &[(&str, String)]) {
     client.call(request, call).await.unwrap();
 }
 
-/// A VM that is to be at this provider and nowhere else.
+/// The spec of a VM that may run only at this provider.
 pub fn at(provider: &str) -> v1::VmSpec {
     v1::VmSpec {
         rent: Some(v1::Rent { price_max_micros_per_hour: 100_000, ..Default::default() }),
@@ -76,7 +76,7 @@ pub fn at(provider: &str) -> v1::VmSpec {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn nobody_waits_for_a_provider_that_is_ill() {
+async fn failing_provider_does_not_delay_other_vms() {
     let lab = Lab::start(3, 1, 0).await;
     lab.await_voters(3).await;
     let client = lab.client();
@@ -87,12 +87,12 @@ async fn nobody_waits_for_a_provider_that_is_ill() {
     open_accounts(&client, &[WELL, SICK].map(|name| (name, endpoint(name)))).await;
 
     let sick = Simulated::at(&endpoint(SICK), REGION);
-    // More than are asked for.
+    // More faults than the test makes calls.
     (0..1_000).for_each(|_| sick.plant(Fault::Refuse(ErrorKind::Transient)));
     let mut waiting = Vec::new();
     for name in ["ill-1", "ill-2", "ill-3"] {
         waiting.push(create(&client, name, at(SICK)).await.unwrap());
-        // Its prices are read first.
+        // Placement waits until the provider's prices are read.
         until("a zone", async || !get(&client, name).await.unwrap().host.is_empty()).await;
     }
     for (name, spec) in [("own", spec()), ("rented", at(WELL))] {

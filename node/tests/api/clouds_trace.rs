@@ -1,4 +1,4 @@
-//! One trace tells what a rented VM has caused: from the API call to the id that the cloud has given to the request.
+//! One trace covers the creation of a rented VM, from the API call to the cloud's request id.
 
 use std::{
     net::Ipv4Addr,
@@ -30,12 +30,12 @@ use crate::{
 const TRACE: u128 = 0x0af7_6519_16cd_43dd_8448_eb21_1c80_319c;
 const PROVIDER: &str = "traced";
 
-/// What a caller brings along who wants this trace told, or not.
+/// A `traceparent` header for `TRACE`, with this sampled flag.
 fn traceparent(sampled: u8) -> String {
     format!("00-{TRACE:032x}-b7ad6b7169203331-{sampled:02x}")
 }
 
-/// Takes spans, and keeps those of the trace: other tests run in this process.
+/// An OTLP collector. It keeps only the spans of `TRACE`, because other tests run in this process.
 #[derive(Clone, Default)]
 struct Collector(Arc<Mutex<Vec<Span>>>);
 
@@ -54,7 +54,7 @@ impl TraceService for Collector {
 }
 
 impl Collector {
-    /// Has all spans of this process sent here.
+    /// Starts the collector and exports all spans of this process to it.
     async fn start() -> Collector {
         let collector = Collector::default();
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await.unwrap();
@@ -73,7 +73,7 @@ impl Collector {
         collector
     }
 
-    /// The names from the request that the cloud has given this id up to the call that caused it.
+    /// The span names from the cloud request with this id up to the root.
     fn path(&self, request_id: &str) -> Vec<String> {
         let spans = self.0.lock().unwrap();
         let is_it = |span: &&Span| {
@@ -90,7 +90,8 @@ impl Collector {
     }
 }
 
-/// Serves a cloud that names each request. The answer is its URL, and the name of the request that has rented a machine.
+/// Serves a simulated cloud that gives each request an id. Returns its URL, and a cell for the id of the create
+/// request.
 async fn serve() -> (String, Arc<Mutex<String>>) {
     let (cloud, rented) = (Arc::new(Simulated::new(PROVIDER, REGION)), Arc::default());
     let noted: Arc<Mutex<String>> = Arc::clone(&rented);
@@ -110,7 +111,7 @@ async fn serve() -> (String, Arc<Mutex<String>>) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_trace_goes_from_the_call_to_the_request_at_the_cloud() {
+async fn trace_links_the_api_call_to_the_cloud_request() {
     let collector = Collector::start().await;
     let (endpoint, rented) = serve().await;
     let lab = Lab::start(1, 1, 0).await;
@@ -119,7 +120,7 @@ async fn a_trace_goes_from_the_call_to_the_request_at_the_cloud() {
     open_accounts(&lab.client(), &[(PROVIDER, endpoint)]).await;
 
     let made = create(&client, "web", at(PROVIDER)).await.unwrap();
-    // Its prices are read first.
+    // Placement waits until the provider's prices are read.
     until("a zone", async || !get(&client, "web").await.unwrap().host.is_empty()).await;
     assert_eq!(done(&client, &made).await.status, "done");
     let request_id = rented.lock().unwrap().clone();
@@ -132,7 +133,7 @@ async fn a_trace_goes_from_the_call_to_the_request_at_the_cloud() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn what_another_cluster_does_for_us_is_in_our_trace() {
+async fn trace_continues_in_a_peer_cluster() {
     let lab = Lab::start(1, 1, 0).await;
     let client = lab.client();
     lab.image("tiny").await;

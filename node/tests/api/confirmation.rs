@@ -42,7 +42,7 @@ async fn deleting_data_asks_on_a_terminal() {
     let orphan = desk.on_terminal("host delete-orphan host-0001 x", "n\n").out;
     assert!(orphan.contains("[y/N]") && orphan.contains("nothing was deleted"), "{orphan}");
 
-    // A mistyped name stops all of it.
+    // One mistyped name fails the whole command.
     assert_eq!(desk.on_terminal("vm delete old nosuch", "y\n").code, Some(4));
     let unasked = desk.on_terminal("vm delete old --yes", "");
     assert!(unasked.code == Some(0) && !unasked.out.contains("[y/N]"), "{}", unasked.out);

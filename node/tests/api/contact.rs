@@ -1,4 +1,4 @@
-//! A command never needs the first node: whoever answers names the others, and who is gone.
+//! The client does not depend on the first node: any node that responds lists the others and which are unreachable.
 
 use std::{
     net::TcpListener,
@@ -25,7 +25,7 @@ pub async fn cluster(client: &Client, stale: bool) -> v1::Cluster {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn nodes_that_are_gone_keep_nobody_waiting_and_are_named() {
+async fn unreachable_nodes_are_skipped_quickly_and_reported() {
     let mut lab = Lab::start(3, 0, 0).await;
     lab.await_voters(3).await;
     let access = lab.cluster.access.clone();
@@ -34,7 +34,7 @@ async fn nodes_that_are_gone_keep_nobody_waiting_and_are_named() {
         let endpoints = endpoints.iter().map(|address| (*address).clone()).collect();
         client(&Access { endpoints, ..access.clone() })
     };
-    // One takes connections and never answers, one takes none.
+    // One endpoint accepts connections and never responds, and the other refuses them.
     let (silent, closed) = (TcpListener::bind("127.0.0.1:0").unwrap(), free());
     let silent = silent.local_addr().map(|address| (silent, address.to_string())).unwrap();
     let nobody = client_of(&[&silent.1, &closed]);
@@ -45,7 +45,7 @@ async fn nodes_that_are_gone_keep_nobody_waiting_and_are_named() {
     {
         assert!(error.contains(&part), "{part:?} is missing in {error:?}");
     }
-    // Behind them is one that answers; from then on all are known.
+    // The third endpoint responds, and the client learns all nodes from it.
     let user = client_of(&[&silent.1, &closed, &all[0]]);
     let begun = Instant::now();
     let contact = user.find(PATIENCE).await.unwrap();
@@ -60,7 +60,7 @@ async fn nodes_that_are_gone_keep_nobody_waiting_and_are_named() {
     assert_eq!(cluster(&user, false).await.nodes.len(), 3);
     assert!(begun.elapsed() < 2 * PATIENCE, "{:?}", begun.elapsed());
 
-    // Each of the others says who is gone, though only one of them hears of it.
+    // Both remaining nodes report the first as unreachable, although only the leader observes that.
     for node in &all[1..] {
         let one = client_of(&[node]);
         let begun = Instant::now();
@@ -76,7 +76,7 @@ async fn nodes_that_are_gone_keep_nobody_waiting_and_are_named() {
         }
     }
 
-    // Without a majority the last one tells what it knows.
+    // Without a quorum, the last node still serves stale reads.
     lab.cluster.stop_node(1).await;
     let last = client_of(&[&all[1], &all[2]]);
     let begun = Instant::now();

@@ -1,5 +1,5 @@
-//! What a browser needs of a node: its pages, a session in a cookie, answers that come packed or at once, and lists that are
-//! searched and counted there.
+//! The node's support for the dashboard: static pages, session cookies, compression, unbuffered streams, search and
+//! counts.
 
 use client::v1;
 use http::{HeaderMap, HeaderName, HeaderValue, Method};
@@ -14,7 +14,7 @@ use crate::{
     harness::{Lab, create, done, get, spec},
 };
 
-/// What a node answered.
+/// An HTTP response.
 pub(crate) struct Answer {
     pub(crate) status: u16,
     headers: HeaderMap,
@@ -31,7 +31,7 @@ impl Answer {
     }
 }
 
-/// Asks a node with these headers, and reads until the answer ends or `enough` of it is there.
+/// Sends a request with these headers. Reads until the response ends or `enough` accepts the bytes read so far.
 async fn ask(
     lab: &Lab,
     node: usize,
@@ -109,14 +109,14 @@ async fn answers_come_packed_or_at_once(lab: &Lab) {
         ((Method::GET, "/v1/settings"), "gzip"),
         ((Method::GET, "/openapi.json"), "gzip"),
         ((Method::GET, "/v1/session"), ""),
-        // It answers with a secret.
+        // A response with a secret is never compressed.
         ((Method::POST, "/v1/tokens"), ""),
     ] {
         let path = call.1;
         let answer = whole(lab, 0, call, &headers, Some(json!({}))).await;
         assert_eq!((answer.status, answer.header("content-encoding")), (200, packed), "{path}");
     }
-    // An event that is there already, so that there is something to wait for.
+    // Watches from an old revision, so that an event arrives at once.
     let call = (Method::GET, "/v1/events:watch?sinceRevision=281474976710657");
     let has_event = |read: &[u8]| read.windows(5).any(|text| text == b"data:");
     let answer = ask(lab, 0, call, &headers, None, has_event).await;
@@ -147,11 +147,11 @@ async fn a_session_is_known_to_every_node(lab: &Lab) {
         let answer = whole(lab, node, session.clone(), &own, None).await;
         let shown = answer.json();
         assert_eq!((&shown["credential"], &shown["role"]), (&json!("admin"), &json!("admin")));
-        // The page of somebody else has it sent too.
+        // The browser also sends the cookie for pages of other origins.
         let other = format!("{own}origin: https://elsewhere\r\n");
         assert_eq!(whole(lab, node, session.clone(), &other, None).await.status, 401);
     }
-    // What only another node can answer is asked of it in the same name.
+    // A request that is forwarded to the leader keeps the session's identity.
     let own = format!("cookie: {}\r\n", cookies[1]);
     for node in [0, 1] {
         let cluster = whole(lab, node, (Method::GET, "/v1/cluster"), &own, None).await.json();
@@ -160,14 +160,14 @@ async fn a_session_is_known_to_every_node(lab: &Lab) {
     let ended = whole(lab, 0, (Method::DELETE, "/v1/session"), &own, None).await;
     assert!(ended.header("set-cookie").contains("Max-Age=0"), "{}", ended.status);
     assert_eq!(whole(lab, 1, session, &own, None).await.status, 401);
-    // The other one goes on, and what an admin sees of both names nobody's secret.
+    // The event log shows that sessions were opened.
     let (_, events) = rest(lab, Method::GET, "/v1/events?kinds=session", None).await;
     let changes = events["events"].as_array().unwrap().iter().map(|event| &event["changes"][0]);
     let words: Vec<&str> = changes.map(|change| change["verb"].as_str().unwrap()).collect();
     assert!(words.contains(&"opened"), "{events}");
 }
 
-/// A list that is counted and searched, and the search over all nouns.
+/// Checks counts and queries in the VM list, and the search across all resources.
 async fn lists_are_searched_and_counted(lab: &Lab) {
     let client = lab.client();
     lab.image("tiny").await;
@@ -212,7 +212,7 @@ async fn lists_are_searched_and_counted(lab: &Lab) {
     }
 }
 
-/// Whoever fills in a form learns at once of each field that is wrong.
+/// One response lists every invalid field, so that a form can mark them all.
 async fn every_field_at_fault_is_named(lab: &Lab) {
     let vms = "/v1/projects/default/vms";
     let bad = json!({"vcpus": 9999, "memoryMib": 64, "image": "tiny"});
@@ -236,14 +236,14 @@ async fn every_field_at_fault_is_named(lab: &Lab) {
     );
 }
 
-/// The command on the operator's machine: it goes on with another node when the first is gone.
+/// `novacron dashboard` uses another node if the first is unreachable.
 #[tokio::test(flavor = "multi_thread")]
-async fn the_dashboard_comes_through_this_machine() {
+async fn dashboard_command_proxies_the_cluster_on_localhost() {
     let lab = Lab::start(1, 1, 0).await;
     let directory = tempfile::tempdir().unwrap();
     let access = directory.path().join("access.json");
     let mut known = lab.cluster.access.clone();
-    // Nobody listens there.
+    // A closed port.
     known.endpoints.insert(0, "127.0.0.1:1".to_owned());
     std::fs::write(&access, serde_json::to_vec(&known).unwrap()).unwrap();
     let mut command = tokio::process::Command::new(env!("CARGO_BIN_EXE_novacron"));

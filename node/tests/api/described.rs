@@ -1,8 +1,8 @@
-//! Answers are what the OpenAPI document says: what it requires is there, and words are those that it lists.
+//! Validates responses against the OpenAPI document: required fields and enum values.
 
 use serde_json::Value;
 
-/// Checks a message, and all messages in it.
+/// Checks a message and all nested messages.
 pub fn check(message: &str, value: &Value) {
     let document: Value = serde_json::from_str(proto::OPENAPI).unwrap();
     check_at(&document["components"]["schemas"], &format!("novacron.v1.{message}"), value);

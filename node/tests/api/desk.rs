@@ -1,4 +1,4 @@
-//! Runs the program against a test cluster, in a directory of its own.
+//! Runs the CLI against a test cluster, in a temporary directory.
 
 use std::{
     io::Write as _,
@@ -10,13 +10,13 @@ use tempfile::TempDir;
 
 use crate::harness::Lab;
 
-/// Somebody at a terminal, or a script.
+/// A working directory with an access file for the cluster.
 pub struct Desk {
     directory: TempDir,
     access: PathBuf,
 }
 
-/// What a command said, and how it ended.
+/// A command's exit code and output.
 pub struct Said {
     pub code: Option<i32>,
     pub out: String,

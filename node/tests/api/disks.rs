@@ -25,7 +25,7 @@ macro_rules! call {
     };
 }
 
-/// The snapshot that tests take of a VM, and go back to.
+/// The name of the snapshot that the tests take and roll back to.
 const MOMENT: &str = "moment";
 
 pub async fn snapshot(client: &Client, vm: &str) -> Result<v1::Outcome, Error> {
@@ -105,7 +105,7 @@ async fn a_volume_outlives_its_vm_and_a_clone_its_origin() {
     assert_eq!((&*found.state, &*found.vm, &found.host), ("attached", "web", &host));
     is_done(client, snapshot(client, "web").await).await;
 
-    // Both kinds of disks go to a pool and back, while the guest runs.
+    // The volume and the VM's own disks move to a pool and back while the guest runs.
     for pool in ["shared", ""] {
         let moved = move_volume(client, "web", pool).await;
         is_done(client, moved).await;
@@ -121,7 +121,7 @@ async fn a_volume_outlives_its_vm_and_a_clone_its_origin() {
         assert_eq!(vm.spec.unwrap().pool, pool);
     }
 
-    // A VM with disks that do not go along stays, and is told why.
+    // A VM with a volume on its host cannot migrate, and the error says why.
     let mutation = client.mutation().await.unwrap();
     let migrate = v1::MigrateVmRequest { mutation, vm: "web".to_owned(), ..Default::default() };
     let refused = call!(client, VmsClient<_>, migrate_vm, migrate).unwrap_err().to_string();
@@ -172,7 +172,7 @@ async fn a_volume_outlives_its_vm_and_a_clone_its_origin() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_guest_that_lacks_space_says_so_and_goes_on_when_there_is_some() {
+async fn guest_pauses_on_a_full_disk_and_resumes_when_space_is_free() {
     let kept = Arc::new(OnceLock::new());
     let simulator = kept.clone();
     let lab = Lab::start_over(

@@ -1,8 +1,8 @@
-//! What the pages tell people to type works.
+//! Tests the commands in the documentation.
 //!
-//! Each ```sh block of docs/ runs, in its order and in one shell per page, against a fresh cluster. What needs root,
-//! several machines or a long time stands in ```console blocks, behind `$ ` or `# `: of these commands it is only looked
-//! whether `novacron` knows them. README's first steps run as somebody types them who has just built the program.
+//! The `sh` blocks of each page in docs/ run in order, in one shell, against a fresh cluster. Commands that need root,
+//! several machines or a long time are in `console` blocks, after `$ ` or `# `. For these the test only checks that
+//! `novacron` parses them. The README's first steps run as they would right after a build.
 
 use std::{
     path::{Path, PathBuf},
@@ -12,7 +12,7 @@ use std::{
 
 use crate::harness::Lab;
 
-/// The blocks of a page in one language.
+/// The code blocks of a page that have this language.
 fn blocks(page: &str, language: &str) -> Vec<String> {
     let begin = format!("```{language}");
     let mut blocks = Vec::new();
@@ -34,7 +34,7 @@ fn blocks(page: &str, language: &str) -> Vec<String> {
     blocks
 }
 
-/// What is typed in a ```console block, by anybody (`$ `) or by root (`# `).
+/// The commands in a `console` block with this prompt: `$ ` for a user, `# ` for root.
 fn typed<'a>(block: &'a str, prompt: &str) -> Vec<&'a str> {
     block.lines().filter_map(|line| line.strip_prefix(prompt)).collect()
 }
@@ -43,12 +43,12 @@ fn root() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap()
 }
 
-/// The directory of the programs.
+/// The directory of the built binaries.
 fn programs() -> &'static Path {
     Path::new(env!("CARGO_BIN_EXE_novacron")).parent().unwrap()
 }
 
-/// A PATH with the programs in it.
+/// A `PATH` that includes the built binaries.
 fn path() -> String {
     format!("{}:{}", programs().display(), std::env::var("PATH").unwrap())
 }
@@ -72,7 +72,7 @@ fn assert_success(what: &str, output: &Output) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn what_pages_tell_people_to_type_works() {
+async fn shell_examples_in_the_docs_work() {
     let mut ran = 0;
     for page in pages() {
         let blocks = blocks(&std::fs::read_to_string(&page).unwrap(), "sh");
@@ -100,10 +100,10 @@ async fn what_pages_tell_people_to_type_works() {
     assert!(ran >= 3, "the pages have lost their examples");
 }
 
-/// Asks for the help of each command as it is printed, which fails where a command or an option is unknown.
+/// Appends `--help` to each documented command, which fails if a subcommand or option is unknown.
 #[test]
-fn commands_that_pages_print_exist() {
-    // Behind these another command begins, or none.
+fn console_examples_use_existing_commands() {
+    // Each of these ends the `novacron` command in a line.
     const ENDS: [&str; 7] = [" #", " >", " | ", "; ", " && ", " || ", " -- "];
     let mut pages = pages();
     pages.push(root().join("README.md"));
@@ -126,7 +126,7 @@ fn commands_that_pages_print_exist() {
     assert!(known >= 30, "only {known} commands were found");
 }
 
-/// In a directory where the program has just been built, with nothing set.
+/// Runs in a directory that has only the built binaries, with an empty environment.
 #[tokio::test(flavor = "multi_thread")]
 async fn the_readme_works_in_a_fresh_shell() {
     const PATIENCE: Duration = Duration::from_secs(120);
@@ -146,7 +146,7 @@ async fn the_readme_works_in_a_fresh_shell() {
         shell
     };
     let mut cluster = shell(&format!("exec {start}")).stdout(Stdio::null()).spawn().unwrap();
-    // The last thing that is written before the cluster is announced.
+    // This file is written last, just before the cluster is announced as ready.
     let access = here.path().join("target/dev/access.json");
     let begun = Instant::now();
     while !std::fs::metadata(&access).is_ok_and(|file| file.len() > 0) {

@@ -1,4 +1,4 @@
-//! The doctor finds what is wrong with a machine, names it, and says what to do.
+//! `novacron doctor` finds problems of a machine and suggests remedies.
 
 use std::{
     net::{Ipv4Addr, TcpListener},
@@ -29,16 +29,16 @@ use crate::{
     secrets::{create_key, create_provider},
 };
 
-/// A machine that is to be a node, and what was done to it.
+/// The directory and configuration of a future node, which a test may break.
 struct Machine {
     directory: tempfile::TempDir,
     config: String,
-    /// A port that another program has.
+    /// Occupies a port, as another program would.
     taken: Option<TcpListener>,
 }
 
-/// An address that nobody listens on, and that was not handed out before. It is below the ports that
-/// the kernel hands out: one of those could soon be somebody's.
+/// Returns an unused address that it has not returned before. The port is below the ephemeral range, where the kernel
+/// could give it to another socket.
 pub fn free() -> String {
     const PORTS: Range<u16> = 10_240..32_768;
     static NEXT: LazyLock<AtomicU16> = LazyLock::new(|| AtomicU16::new(fastrand::u16(..)));
@@ -79,7 +79,7 @@ impl Machine {
         self.append(&format!("[[host]]\nname = \"h1\"\ndriver = \"libvirt\"\n{more}\n"));
     }
 
-    /// It is a node already.
+    /// Creates a cluster with this machine as its first node.
     async fn begin(&self) {
         std::fs::write(self.file(), &self.config).unwrap();
         let config = Config::read(&self.file()).unwrap();
@@ -104,11 +104,11 @@ fn of<'a>(findings: &'a [Finding], check: &str) -> &'a Finding {
     findings.iter().find(|it| it.check == check).unwrap_or_else(|| panic!("{check}: {findings:?}"))
 }
 
-/// What of the machine that tests run on may be worse than good.
+/// Checks whose results depend on the machine that runs the tests.
 const OF_THE_MACHINE: &[&str] = &["disk.kind", "disk.room", "disk.sync"];
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_good_machine_has_nothing_bad() {
+async fn healthy_machine_passes_all_checks() {
     let machine = Machine::new();
     let check = |findings: Vec<Finding>, node: Verdict| {
         for finding in &findings {
@@ -130,7 +130,7 @@ async fn a_good_machine_has_nothing_bad() {
     assert_eq!(left(&machine.data()), before, "it has left something");
 }
 
-/// What is done to a machine; which check finds it; and what its finding and its remedy say.
+/// A fault to inject, the check that finds it, its result, and parts of its finding and remedy.
 type Plant = (fn(&mut Machine), &'static str, Verdict, &'static str, &'static str);
 
 const PLANTS: &[Plant] = &[
@@ -216,7 +216,7 @@ const PLANTS: &[Plant] = &[
 ];
 
 #[tokio::test(flavor = "multi_thread")]
-async fn what_is_wrong_is_found_and_has_a_remedy() {
+async fn each_fault_is_found_and_has_a_remedy() {
     for (plant, check, verdict, found, remedy) in PLANTS {
         let mut machine = Machine::new();
         plant(&mut machine);
@@ -240,9 +240,9 @@ async fn a_node_without_its_identity_is_found() {
     assert_eq!(of(&findings, "node").verdict, Verdict::Bad, "{findings:?}");
 }
 
-/// It sees the cluster too, when it is told which.
+/// Given a client, the doctor also checks the cluster.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_cluster_is_looked_at() {
+async fn cluster_is_checked_through_every_node() {
     let lab = Lab::start(3, 2, 0).await;
     lab.await_voters(3).await;
     let machine = Machine::new();
@@ -265,7 +265,7 @@ async fn a_cluster_is_looked_at() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn what_keeps_a_cluster_from_renting_is_found() {
+async fn problems_that_block_renting_are_found() {
     let mut lab = Lab::start(1, 1, 0).await;
     create_key(&lab.client(), 0).await.unwrap();
     create_provider(&lab.client(), "cloud").await.unwrap();
@@ -283,7 +283,7 @@ async fn what_keeps_a_cluster_from_renting_is_found() {
     let provider = *store.view().state.providers.keys().next().unwrap();
     let refused = ProviderCommand::Refused { provider, why: Some("expired".to_owned()) };
     store.propose_as_node(Command::Provider(refused)).await.unwrap();
-    // As in a cluster that was restored: another authority has wrapped the key.
+    // As after a restore, the key is wrapped by another authority.
     let locked = DataKeyCommand::Wrap { version: 1, by_authority: vec![7; 60] };
     let admin = Principal::Credential(*store.view().state.credentials.keys().next().unwrap());
     store.propose(admin, None, Command::DataKey(locked)).await.unwrap();
@@ -293,7 +293,7 @@ async fn what_keeps_a_cluster_from_renting_is_found() {
     lab.cluster.stop_node(0).await;
     let data = lab.directory().join("n1");
     let mut survivor = None;
-    // The last of the node's tasks keeps the directory for a moment.
+    // The node's last task holds the directory a moment longer.
     until("the node's directory", async || {
         survivor = Survivor::find(&data).ok();
         survivor.is_some()

@@ -1,6 +1,5 @@
-//! Drains and restores, which are made of migrations: whatever becomes of a call that one of these makes,
-//! a host that is drained is left, one that is restored is come back to, and what was called off has
-//! moved each VM whole or not at all.
+//! Injects faults into the migrations of drains and restores. A drained host ends up empty, a restored host gets its
+//! VMs back, and after a cancellation each VM has moved completely or not at all.
 
 mod lost;
 
@@ -22,14 +21,14 @@ use crate::{
     tally::Tally,
 };
 
-/// Enough for the largest round to have a host each.
+/// Enough to give each trial of the largest round its own host.
 const HOSTS: usize = 27;
-/// The last of them, one on each node, are drained by nobody: VMs go there.
+/// The last hosts, one per node. They are never drained and serve as migration targets.
 const REFUGES: std::ops::Range<usize> = 24..HOSTS;
 
 const WHOLES: [Kind; 2] = [Kind::Drain, Kind::Restore];
 
-/// A VM of a drained host: one runs, and one is stopped.
+/// One of the two VMs on a trial's host: a running and a stopped one.
 struct Part {
     suffix: &'static str,
     picture: Picture,
@@ -38,14 +37,14 @@ struct Part {
 const PARTS: [Part; 2] =
     [Part { suffix: "runs", picture: RUNNING }, Part { suffix: "rests", picture: STOPPED }];
 
-/// One drain or restore of a host of its own; the same call of each of its VMs is struck.
+/// A drain or restore of a dedicated host. The fault is injected into call `at` of each of its VMs.
 #[derive(Clone)]
 struct Trial {
     kind: Kind,
     number: usize,
     at: usize,
     fault: Fault,
-    /// What becomes of the call after that one, once it is called off.
+    /// The fault for the next call after a cancellation.
     undo: Fault,
     way: String,
 }
@@ -63,7 +62,7 @@ impl Trial {
         format!("{}-{}", self.host(), part.suffix)
     }
 
-    /// The name that its rows have.
+    /// The name of this VM's rows in the tally.
     fn row(&self, part: &Part) -> &'static str {
         match (self.kind, part.picture) {
             (Kind::Drain, STOPPED) => "drain-stopped",
@@ -89,7 +88,7 @@ fn refuges() -> Vec<String> {
 
 struct Drains {
     stage: Stage,
-    /// How many VMs stayed, and how many had moved, when the whole was called off.
+    /// The number of VMs in cancelled operations, by kind and by whether the VM had moved.
     off: Mutex<BTreeMap<(&'static str, bool), u32>>,
 }
 
@@ -98,7 +97,7 @@ pub async fn strike(tally: &Arc<Tally>) {
     let mut drains = Drains { stage, off: Mutex::default() };
     let calls = drains.calls().await;
 
-    // Each call struck in each way.
+    // Injects each fault into each call.
     for kind in WHOLES {
         let trials = (0..calls)
             .flat_map(|at| FAULTS.map(|fault| Trial::new(kind, at, fault, &format!("{fault:?}"))));
@@ -115,8 +114,8 @@ pub async fn strike(tally: &Arc<Tally>) {
 
     let steps: Vec<(Kind, usize)> =
         WHOLES.into_iter().flat_map(|kind| (0..calls).map(move |at| (kind, at))).collect();
-    // Called off at each call. What has begun to leave a drained host goes on; what is to come back is undone,
-    // and that is struck too.
+    // Cancels at each call. A migration off a drained host continues. One of a restore is rolled back, with faults in
+    // the rollback too.
     let trials = steps.iter().flat_map(|(kind, at)| {
         const UNDOS: [Fault; 5] =
             [Fault::None, Fault::Fails, Fault::AnswerLost, Fault::Twice, Fault::Panics];
@@ -141,8 +140,8 @@ pub async fn strike(tally: &Arc<Tally>) {
     drains.clear(&trials).await;
     drains.assert_called_off();
 
-    // A host is lost with all that ran on it, for a moment and with the leader, and for longer than its
-    // lease.
+    // Loses a node and its hosts with all their guests: first the leader, briefly, then another node for longer than
+    // the lease.
     let leader = drains.stage.lab.leader().await;
     drains.lose(&steps, leader, false).await;
     drains.lose(&steps, (leader + 1) % NODES, true).await;
@@ -159,14 +158,14 @@ pub async fn strike(tally: &Arc<Tally>) {
     drains.stage.lab.cluster.stop().await;
 }
 
-/// What was asked, and where each VM was then.
+/// The requested operation, and each VM's host before it.
 struct Before {
     operation: String,
     places: Vec<String>,
 }
 
 impl Drains {
-    /// How many calls a part makes when nothing goes wrong.
+    /// The number of driver calls in one VM's migration without faults.
     async fn calls(&self) -> usize {
         let mut counts = Vec::new();
         for kind in WHOLES {
@@ -186,7 +185,7 @@ impl Drains {
         counts[0]
     }
 
-    /// Makes the VMs of each trial on its host. After that VMs go to refuges only.
+    /// Creates each trial's VMs on its host, then cordons all hosts except `REFUGES`.
     async fn make(&self, trials: &[Trial]) {
         let client = &self.stage.client;
         let hosts: Vec<String> = (0..HOSTS).map(host_name).collect();
@@ -209,7 +208,7 @@ impl Drains {
         self.stage.open(&hosts, |host| refuges().iter().any(|refuge| refuge == host)).await;
     }
 
-    /// What is to be restored was drained before.
+    /// Drains the trials' hosts, in preparation for a restore.
     async fn drain(&self, trials: impl Iterator<Item = &Trial>) {
         all(trials.collect(), async |trial| {
             let outcome = schedule(&self.stage.client, &trial.host(), "drain").await;
@@ -218,7 +217,7 @@ impl Drains {
         .await;
     }
 
-    /// Asks for it, with its script armed.
+    /// Arms the script and requests the drain or restore.
     async fn ask(&self, trial: &Trial) -> Before {
         let (client, script) = (&self.stage.client, &self.stage.script);
         let mut places = Vec::new();
@@ -247,7 +246,7 @@ impl Drains {
         }
     }
 
-    /// The parts of an operation that are of this VM.
+    /// The child operations for this VM.
     async fn parts_of(&self, operation: &str, vm: &str) -> Vec<v1::Operation> {
         let filter = format!("vm={vm} AND parent={operation}");
         let page = Some(v1::Page { filter, ..Default::default() });
@@ -258,7 +257,7 @@ impl Drains {
         call.await.unwrap().operations
     }
 
-    /// Whether one of an operation's migrations has moved the VM, once all have ended.
+    /// Waits for the VM's child operations to end, and returns whether one of them moved it.
     async fn has_moved(&self, operation: &str, vm: &str) -> bool {
         let mut parts = Vec::new();
         until("the end of its parts", async || {
@@ -269,7 +268,7 @@ impl Drains {
         parts.iter().any(|part| part.status == "done")
     }
 
-    /// The end is one of those that may be, in the cluster and on the hosts.
+    /// Checks that the result is an allowed one, both in the cluster's state and on the hosts.
     async fn check(&self, trial: &Trial, before: &Before) {
         let (home, what) = (trial.host(), trial.what());
         let ended = self.stage.client.wait(&before.operation, PATIENCE, |_| ()).await.unwrap();
@@ -278,7 +277,7 @@ impl Drains {
         match (trial.kind, ended.status.as_str()) {
             (_, "done") => {}
             (_, "rolled_back") if off => {}
-            // A VM of it stayed where it was. Asked again it comes.
+            // One VM did not move. A second restore must move it.
             (Kind::Restore, "stuck") => {
                 assert!(ended.message.contains("did not get done"), "{what}: {}", ended.message);
                 self.restore_again(trial, before).await;
@@ -308,7 +307,7 @@ impl Drains {
         }
     }
 
-    /// Those that stayed had their migrations undone, and come when they are asked again.
+    /// Checks that the migrations of the VMs that stayed were rolled back, and restores the host again.
     async fn restore_again(&self, trial: &Trial, before: &Before) {
         let client = &self.stage.client;
         let mut stayed = 0;
@@ -320,7 +319,7 @@ impl Drains {
             }
         }
         assert!(stayed > 0, "{}: stuck, but all have come", trial.what());
-        // One of which something is still being removed elsewhere is passed over, and comes the next time.
+        // A restore skips a VM whose old instance is still being removed, so it may take several.
         until("the VMs at home", async || {
             let again = schedule(client, &trial.host(), "restore").await;
             let ended = client.wait(&again.operation, PATIENCE, |_| ()).await.unwrap();
@@ -334,7 +333,7 @@ impl Drains {
         .await;
     }
 
-    /// Takes the VMs of trials away: what follows has hosts of its own again.
+    /// Deletes the trials' VMs, which frees their hosts for the next round.
     async fn clear(&self, trials: &[Trial]) {
         let client = &self.stage.client;
         let vms = trials.iter().flat_map(|trial| PARTS.iter().map(|part| trial.vm(part)));
@@ -345,7 +344,7 @@ impl Drains {
         .await;
     }
 
-    /// Each kind was called off in time for some VM, and too late for another.
+    /// Checks that a restore was cancelled in time for some VM, and each kind too late for some VM.
     fn assert_called_off(&self) {
         let off = self.off.lock().unwrap();
         println!("called off, by whether the VM had moved: {off:?}");

@@ -1,4 +1,4 @@
-//! What goes wrong, and the reason and the message that it is answered with.
+//! API errors: their reasons and messages.
 
 use std::{
     collections::BTreeSet,
@@ -15,20 +15,20 @@ use v1::{
 
 use crate::harness::{Lab, client, create, done, get, spec};
 
-/// The reason of a refusal, and its sentence.
+/// The reason and message of an error.
 fn reason<T: std::fmt::Debug>(result: Result<T, client::Error>) -> (String, String) {
     let error = result.unwrap_err();
     (error.reason(), error.to_string())
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn every_mistake_has_its_answer() {
+async fn invalid_requests_get_specific_errors() {
     let lab = Lab::start(3, 3, 0).await;
     lab.image("tiny").await;
     let admin = lab.client();
     let (viewer, _) = lab.client_as("viewer", "looker").await;
 
-    // Credentials: wrong, revoked, too weak.
+    // Credentials that are wrong, revoked or lack the role.
     let wrong = Access { bearer: "nct.AAAA.bbbb".to_owned(), ..lab.cluster.access.clone() };
     assert_eq!(reason(get(&client(&wrong), "web").await).0, "UNAUTHENTICATED");
     let forged = format!("{}x", lab.cluster.access.bearer);
@@ -56,7 +56,7 @@ async fn every_mistake_has_its_answer() {
         .await
         .unwrap();
     let mut last = String::new();
-    // Other nodes hear of it a moment later; a change is judged when it is applied, at once.
+    // Other nodes learn of the revocation a moment later, but a change is checked when it is applied, so none succeeds.
     for _ in 0..50 {
         match create(&gone, "web", spec()).await {
             Ok(_) => panic!("a revoked credential was believed"),
@@ -65,7 +65,7 @@ async fn every_mistake_has_its_answer() {
     }
     assert!(last.contains("revoked"), "{last}");
 
-    // Fields: all problems at once.
+    // One error lists all invalid fields.
     let bad = v1::VmSpec {
         vcpus: 0,
         memory_mib: 1,
@@ -107,7 +107,7 @@ async fn every_mistake_has_its_answer() {
     assert_eq!(reason(create(&admin, "web", spec()).await).0, "NAME_TAKEN");
     done(&admin, &first).await;
 
-    // The same words for another verb are another request.
+    // The same id and fields for another method are a different request.
     let huge = v1::VmSpec { memory_mib: 4 << 20, ..spec() };
     let operation = create(&admin, "huge", huge).await.unwrap().operation;
     let mutation = admin.mutation().await.unwrap();
@@ -135,8 +135,7 @@ async fn every_mistake_has_its_answer() {
     send(dry).await.unwrap();
     assert_eq!(reason(get(&admin, "dry").await).0, "NOT_FOUND");
 
-    // A client that has seen nothing asks first: an id without a revision is refused once the cluster
-    // has forgotten any request.
+    // A new client first fetches a revision, because an id without one is refused once any request id has expired.
     let first = lab.client().mutation().await.unwrap().unwrap();
     assert!(first.since_revision > 0);
 
@@ -180,14 +179,14 @@ async fn every_mistake_has_its_answer() {
     assert!(said.contains("belongs to another list"), "{said}");
     assert_eq!(reason(list("colour=red", String::new()).await).0, "INVALID");
 
-    // A watch from a history that is no more.
+    // A watch from a revision of another epoch.
     let watch = v1::WatchRequest { since_revision: 9 << 48, ..Default::default() };
     let refused = admin
         .call(watch, async |channel, request| EventsClient::new(channel).watch(request).await)
         .await;
     assert_eq!(refused.err().unwrap().reason(), "OTHER_HISTORY");
 
-    // A client that speaks no TLS is told so.
+    // A client without TLS gets an error that suggests HTTPS.
     let endpoint = &lab.cluster.access.endpoints[0];
     let mut plain = tokio::net::TcpStream::connect(endpoint).await.unwrap();
     plain.write_all(b"GET /healthz HTTP/1.1\r\nhost: x\r\n\r\n").await.unwrap();
@@ -198,7 +197,7 @@ async fn every_mistake_has_its_answer() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn an_operation_that_waits_says_for_what() {
+async fn queued_operation_explains_why_it_waits() {
     let lab = Lab::start(1, 2, 0).await;
     lab.image("tiny").await;
     let client = lab.client();
@@ -206,7 +205,7 @@ async fn an_operation_that_waits_says_for_what() {
     let outcome = create(&client, "big", big).await.unwrap();
     let mut said = v1::Operation::default();
     let (begun, patience) = (Instant::now(), Duration::from_secs(30));
-    // At first it may say that no host is there yet.
+    // At first the message may be that there is no host yet.
     while said.message != "no host of 2 can run it: 2 without enough cpu" {
         let waited = client.wait(&outcome.operation, Duration::from_millis(500), |seen| {
             said = seen.clone();
@@ -218,7 +217,7 @@ async fn an_operation_that_waits_says_for_what() {
     lab.cluster.stop().await;
 }
 
-/// What watchers of VMs are sent after a revision, until one of the VMs is gone.
+/// Collects VM events after a revision until a VM is deleted.
 async fn until_gone(client: client::Client, since: u64) -> Vec<(u64, Vec<String>)> {
     let mut watch = client.watch(v1::WatchRequest {
         since_revision: since,
@@ -237,7 +236,7 @@ async fn until_gone(client: client::Client, since: u64) -> Vec<(u64, Vec<String>
     }
 }
 
-/// Who watches from the same revision on is sent the same, also of a VM that is gone by then.
+/// Two watches from the same revision get the same events, even if the VM is deleted before the second starts.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_watch_that_comes_late_misses_nothing() {
     const PATIENCE: Duration = Duration::from_secs(60);
@@ -262,7 +261,7 @@ async fn a_watch_that_comes_late_misses_nothing() {
     lab.cluster.stop().await;
 }
 
-/// A watch ends soon after its credential is revoked, and resumes over nodes without a gap.
+/// A watch ends soon after its credential is revoked, and resumes on another node without a gap.
 #[tokio::test(flavor = "multi_thread")]
 async fn watches_end_with_their_credential_and_miss_nothing() {
     let mut lab = Lab::start(3, 3, 0).await;
@@ -300,7 +299,7 @@ async fn watches_end_with_their_credential_and_miss_nothing() {
             lab.cluster.start_node(0).await.unwrap();
         }
     }
-    // Each is seen running, also those that were made while the watch looked for another node.
+    // Every VM is seen running, including those created while the watch reconnected.
     let mut missing: BTreeSet<String> = (1..10).map(|n| format!("vm-{n}")).collect();
     while !missing.is_empty() {
         let seen = tokio::time::timeout(Duration::from_secs(60), told.recv()).await;
@@ -327,10 +326,10 @@ async fn watches_end_with_their_credential_and_miss_nothing() {
     lab.cluster.stop().await;
 }
 
-/// Whoever guesses join tokens, which anybody may, leaves nothing in the log.
+/// Joining needs no credential, so guessed tokens must not add entries to the log.
 #[tokio::test(flavor = "multi_thread")]
 async fn guessed_tokens_are_not_proposed() {
-    /// More than a cluster without VMs writes by itself in a quarter of a minute.
+    /// More entries than a cluster without VMs writes by itself in 15 s.
     const GUESSES: u64 = 100;
     let lab = Lab::start(1, 1, 0).await;
     let entries = || {

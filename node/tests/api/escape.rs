@@ -1,5 +1,5 @@
-//! Whoever has a role in one project finds nothing of another: every call, with every role, answers the same to the names
-//! and ids of the other project's objects as to those of objects that do not exist.
+//! Project isolation. For every call and role, the names and ids of another project's objects get the same response as
+//! those of missing objects.
 
 mod target;
 
@@ -20,14 +20,13 @@ use crate::{
 };
 use target::Target;
 
-/// The name of the other project, and of everything in it.
+/// The name of the other project and of all its objects.
 const THEIRS: &str = "xenon";
-/// A name that nothing has.
+/// A name that no object has.
 const NOBODYS: &str = "argon";
-/// The project of those who try.
+/// The callers' project.
 const OURS: &str = "blue";
 
-/// Somebody who calls.
 struct Caller {
     who: String,
     client: Client,
@@ -35,14 +34,14 @@ struct Caller {
 }
 
 impl Caller {
-    /// Every answer to a call.
+    /// Makes the call over each transport that applies, and returns all responses.
     async fn answers(&self, lab: &Lab, method: &MethodDescriptor, target: &Target) -> Vec<Answer> {
         let streams = method.is_client_streaming() || method.is_server_streaming();
         match Call::read(method).filter(|_| !streams) {
             Some(call) => {
                 let message = target.message(&call.input);
                 let mut answers = vec![call.by_grpc(&self.client, &message).await];
-                // Behind the faces all is the same: they are compared where the path names the project.
+                // gRPC and REST share their handlers, so REST is tested only where the path names another project.
                 if target.project != OURS {
                     answers.push(call.by_rest(lab, &self.bearer, &message).await.1);
                 }
@@ -52,8 +51,8 @@ impl Caller {
         }
     }
 
-    /// Checks that the answers about an object that is there say no more than those about one that is not; how many
-    /// they are.
+    /// Checks that responses about an existing object reveal no more than those about a missing one. Returns their
+    /// number.
     async fn finds_nothing(
         &self,
         lab: &Lab,
@@ -92,7 +91,7 @@ impl Caller {
             Err(status) => vec![Err(status)],
         };
         let mut answers: Vec<Answer> = answers.into_iter().map(understood).collect();
-        // They come as they are decided.
+        // Responses arrive in the order in which the changes are applied.
         answers.sort_by_key(|answer| match answer {
             Answer::Done(answer) => answer["id"].as_str().unwrap_or_default().to_owned(),
             Answer::Refused { .. } => String::new(),
@@ -107,7 +106,7 @@ fn understood(answer: Result<DynamicMessage, Status>) -> Answer {
             let options = SerializeOptions::new();
             let json = answer.serialize_with_options(serde_json::value::Serializer, &options);
             let mut json: Value = json.unwrap();
-            // What they say stands in the message too.
+            // The details only repeat the message.
             if let Some(refusal) = json["refusal"].as_object_mut() {
                 refusal.remove("details");
             }
@@ -122,7 +121,8 @@ fn understood(answer: Result<DynamicMessage, Status>) -> Answer {
     }
 }
 
-/// Whether two answers to different names say the same. What was found is compared by what must not be in it.
+/// Whether the responses to two different names are equivalent. The content of successful ones is checked separately,
+/// for leaked names and ids.
 fn is_same(one: (&Target, &Answer), other: (&Target, &Answer)) -> bool {
     match (one.1, other.1) {
         (Answer::Done(a), Answer::Done(b)) => a["refusal"].is_null() == b["refusal"].is_null(),
@@ -141,7 +141,7 @@ pub async fn project(client: &Client, name: &str) {
     client.note(made.await.unwrap().revision);
 }
 
-/// A VM in a project, by the project's name, from an image of that name.
+/// Creates a VM in a project. The VM and its image have the project's name.
 pub async fn vm(client: &Client, project: &str) -> v1::Outcome {
     let request = v1::CreateVmRequest {
         mutation: client.mutation().await.unwrap(),
@@ -170,7 +170,7 @@ pub async fn delete_vm(client: &Client, project: &str) {
     done(client, &gone.await.unwrap()).await;
 }
 
-/// Fills a project; the ids of its VM, its image, its operation and its credential.
+/// Creates a project with one of each object. Returns the ids of its VM, image, operation and credential.
 async fn fill(lab: &Lab, name: &str) -> [String; 4] {
     let admin = lab.client();
     project(&admin, name).await;
@@ -198,7 +198,7 @@ fn methods() -> Vec<MethodDescriptor> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn nobody_finds_anything_of_another_project() {
+async fn no_call_reveals_objects_of_another_project() {
     let lab = Lab::start(2, 2, 0).await;
     lab.await_voters(2).await;
     let theirs = fill(&lab, THEIRS).await;
@@ -215,7 +215,7 @@ async fn nobody_finds_anything_of_another_project() {
         let (client, bearer) = lab.client_in(OURS, role, &format!("{OURS}-{role}")).await;
         callers.push(Caller { who: role.to_owned(), client, bearer });
     }
-    // Watches never end; they are looked at below.
+    // Watches never end, so they are tested separately below.
     let methods: Vec<_> = methods().into_iter().filter(|method| method.name() != "Watch").collect();
     let all = methods.iter().flat_map(|method| callers.iter().map(move |caller| (method, caller)));
     let all = all.flat_map(|(method, caller)| pairs.iter().map(move |pair| (method, caller, pair)));
@@ -233,8 +233,8 @@ async fn nobody_finds_anything_of_another_project() {
     lab.cluster.stop().await;
 }
 
-/// The same requests find the objects for whoever may see the whole cluster: so it is their project that hides them, and
-/// no mistake in the requests.
+/// Checks that the same requests find the objects for a cluster admin. So it is the project that hides them, not a
+/// mistake in the requests.
 async fn requests_reach_their_objects(
     lab: &Lab,
     methods: &[MethodDescriptor],
@@ -244,7 +244,7 @@ async fn requests_reach_their_objects(
     let admin = Caller { who: "admin".to_owned(), client: lab.client(), bearer };
     let mut reached = BTreeSet::new();
     for method in methods {
-        // They have no way to be only tried.
+        // These have no dry run.
         if ["TransferLeader", "BackUp", "AttachConsole", "AttachScreen"].contains(&method.name()) {
             continue;
         }
@@ -277,7 +277,7 @@ async fn requests_reach_their_objects(
     }
 }
 
-/// A watch of one project is sent what happens there, and no sign of what happens elsewhere.
+/// A project's watch gets its own events and no trace of other projects.
 async fn watch_tells_nothing(lab: &Lab, viewer: &Caller, secrets: &[&str]) {
     let admin = lab.client();
     let since_revision = admin.mutation().await.unwrap().unwrap().since_revision;
@@ -287,7 +287,7 @@ async fn watch_tells_nothing(lab: &Lab, viewer: &Caller, secrets: &[&str]) {
     delete_vm(&admin, OURS).await;
     let mut secrets = secrets.to_vec();
     secrets.extend([again.object.as_str(), again.operation.as_str()]);
-    // Who sees the whole cluster and asks for one project is not sent the others' either.
+    // The same holds for a cluster admin who watches one project.
     for (client, project) in [(&viewer.client, ""), (&admin, OURS)] {
         let project = project.to_owned();
         let request = v1::WatchRequest { since_revision, project, ..Default::default() };

@@ -1,4 +1,4 @@
-//! Every call with an HTTP annotation, through both faces: the same answer, to the letter.
+//! Every call with an HTTP annotation gets identical responses over gRPC and REST.
 
 use std::{
     collections::BTreeSet,
@@ -19,12 +19,11 @@ use crate::{
     harness::{Lab, client},
 };
 
-/// The revision of an entry that every cluster has: the first of the first epoch.
+/// The first revision of the first epoch, which every cluster has.
 const FIRST: &str = "281474976710657";
 
-/// The calls in an order in which each has something to do: its name, its message, and the status
-/// that REST answers with. `$operation`, `$credential`, `$bearer`, `$token` and `$fence` are what the last
-/// call before made.
+/// Each call's name, message and expected REST status, ordered so that each finds its objects. `$operation`,
+/// `$credential`, `$bearer`, `$token` and `$fence` stand for the latest values that earlier calls returned.
 fn calls() -> Vec<(&'static str, Value, u16)> {
     let vm = || json!({"project": "both", "vm": "web"});
     let volume = || json!({"project": "both", "volume": "data"});
@@ -39,7 +38,7 @@ fn calls() -> Vec<(&'static str, Value, u16)> {
     let spec = |memory_mib: u32| json!({"vcpus": 1, "memoryMib": memory_mib, "image": "tiny"});
     vec![
         ("GetVersion", json!({}), 200),
-        // While nothing runs.
+        // Before any VM runs.
         ("ListHostUse", json!({}), 200),
         ("CreateProject", json!({"name": "both"}), 200),
         ("CreateProject", json!({"name": "both"}), 409),
@@ -181,11 +180,11 @@ fn calls() -> Vec<(&'static str, Value, u16)> {
         ("CreateSession", json!({"secret": "no"}), 401),
         ("GetSession", json!({}), 200),
         ("CreateSessionCode", json!({}), 200),
-        // The credential itself is shown.
+        // The request has a bearer credential, not a session.
         ("DeleteSession", json!({}), 404),
         ("RevokeCredential", json!({"credential": "$credential"}), 200),
         ("CreateEmergencyCredential", json!({"proof": "x"}), 401),
-        // Nobody listens there.
+        // A closed port.
         ("CreateIssuer", json!({"name": "corp", "url": "http://127.0.0.1:1"}), 400),
         ("CreateIssuer", json!({"name": "corp", "url": "http://id.example"}), 400),
         ("GetIssuer", json!({"issuer": "none"}), 404),
@@ -248,7 +247,7 @@ fn calls() -> Vec<(&'static str, Value, u16)> {
         ("GetAdoptableVm", json!({"host": "host-0001", "domain": "none"}), 404),
         ("AdoptVm", json!({"host": "host-0001", "domain": "legacy"}), 400),
         ("AdoptVm", json!({"host": "host-0001", "domain": "legacy", "acceptLosses": true}), 200),
-        // It cannot leave the host, which is drained below.
+        // The adopted VM cannot migrate, and would block the drain below.
         ("DeleteVm", json!({"project": "default", "vm": "legacy"}), 200),
         ("ListOrphans", json!({"host": "host-0001"}), 200),
         ("ListOrphans", json!({"host": "none"}), 404),
@@ -276,7 +275,7 @@ fn calls() -> Vec<(&'static str, Value, u16)> {
     ]
 }
 
-/// What needs no credential: it tells nothing, or carries a token of its own.
+/// Calls that need no credential, because they reveal nothing or carry their own token.
 const OPEN: &[&str] = &[
     "GetVersion",
     "Join",
@@ -288,7 +287,7 @@ const OPEN: &[&str] = &[
     "BeginDeviceSignIn",
     "FinishDeviceSignIn",
 ];
-/// What viewers may not do.
+/// Calls that need the operator role.
 const OPERATORS: &[&str] = &[
     "CreateImage",
     "UploadImagePiece",
@@ -330,7 +329,7 @@ const OPERATORS: &[&str] = &[
     "SetSilence",
     "DeleteSilence",
 ];
-/// What operators may not do either.
+/// Calls that need the admin role.
 const ADMINS: &[&str] = &[
     "CreateProject",
     "UpdateProject",
@@ -376,7 +375,7 @@ const ADMINS: &[&str] = &[
     "RemoveNode",
 ];
 
-/// Clients that may not do everything.
+/// Clients with less than the admin role.
 struct Lesser {
     nobody: Client,
     viewer: Client,
@@ -393,7 +392,7 @@ impl Lesser {
         }
     }
 
-    /// Whether whoever has the role just below the one that a call needs is refused for it. None is ever served.
+    /// Whether the role just below the required one gets the expected error. Panics if the call succeeds.
     async fn are_refused(&self, name: &str, call: &Call, message: &Value) -> bool {
         let (who, expected) = if OPEN.contains(&name) {
             return true;
@@ -412,13 +411,13 @@ impl Lesser {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn every_call_answers_alike_through_both_faces() {
+async fn every_call_has_the_same_response_over_grpc_and_rest() {
     let pool = DescriptorPool::decode(proto::DESCRIPTORS).unwrap();
     let methods = pool.services().flat_map(|service| service.methods().collect::<Vec<_>>());
     let methods: Vec<_> = methods.filter(|method| !method.is_server_streaming()).collect();
     let lab = Lab::start(3, 3, 0).await;
     lab.await_voters(3).await;
-    // The node that REST asks, so that who answered is the same.
+    // gRPC uses the same node as REST, because some responses name the node.
     let mut access = lab.cluster.access.clone();
     access.endpoints = vec![access.endpoints[1].clone()];
     let lesser = Lesser::of(&lab).await;
@@ -433,7 +432,7 @@ async fn every_call_answers_alike_through_both_faces() {
         let mut message: Value = fill(message, &made);
         let mutates = call.input.get_field_by_name("mutation").is_some();
         if mutates {
-            // One request, sent twice: it has one effect, and both faces tell of it.
+            // The same request id goes over both transports, so it takes effect once and both get its outcome.
             let mutation = client.mutation().await.unwrap().unwrap();
             message["mutation"] = serde_json::to_value(mutation).unwrap();
         }
@@ -443,7 +442,7 @@ async fn every_call_answers_alike_through_both_faces() {
         let begun = Instant::now();
         let answer = loop {
             let (status, by_rest) = call.by_rest(&lab, &access.bearer, &message).await;
-            // A leader that has just begun counts on no voter before it has heard of it.
+            // A new leader counts a voter as reachable only after it has responded.
             let is_new =
                 matches!(&by_rest, Answer::Refused { reason, .. } if reason == "LAST_VOTER");
             if is_new && begun.elapsed() < Duration::from_secs(20) {
@@ -460,7 +459,7 @@ async fn every_call_answers_alike_through_both_faces() {
             if by_rest == by_grpc {
                 break whole;
             }
-            // What time changes between two reads is read again.
+            // A read is repeated if the data changed between the two requests.
             let patient = !mutates && begun.elapsed() < Duration::from_secs(20);
             assert!(patient, "{name} {message}\nREST: {by_rest:?}\ngRPC: {by_grpc:?}");
         };
@@ -481,12 +480,12 @@ async fn every_call_answers_alike_through_both_faces() {
     lab.cluster.stop().await;
 }
 
-/// The one stream: its first messages, as both faces send them.
+/// Compares the first messages of `Watch`, the only stream with a REST route, over both transports.
 async fn watch_both(lab: &Lab, client: &Client) {
     let path = format!("/v1/events:watch?sinceRevision={FIRST}&kinds=project");
     let (status, body) = watch(lab, &path, 2).await;
     assert_eq!(status, StatusCode::OK);
-    // A list that never ends.
+    // The body is an unterminated JSON array.
     let by_rest: Vec<Value> =
         serde_json::from_str(&format!("{}]", body.as_str().unwrap())).unwrap();
     assert!(by_rest.len() >= 2, "a project came and went: {body}");
@@ -508,7 +507,7 @@ fn fill(message: Value, made: &Value) -> Value {
     serde_json::from_str(&text).unwrap()
 }
 
-/// Keeps what later calls name, and waits for what was begun.
+/// Stores the values that later calls refer to, and waits for the call's operation.
 async fn note(client: &Client, name: &str, answer: &Value, made: &mut Value) {
     let outcome = if answer["outcome"].is_object() { &answer["outcome"] } else { answer };
     let noun = match name {

@@ -1,4 +1,4 @@
-//! gRPC and REST give the same answer.
+//! gRPC and REST give the same responses.
 
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
@@ -43,7 +43,7 @@ pub(crate) async fn rest_at(
     answered(ask(lab, node, method, path, body).await).await
 }
 
-/// The same without a credential.
+/// Like `rest`, without a credential.
 async fn rest_of_stranger(
     lab: &Lab,
     method: Method,
@@ -53,7 +53,7 @@ async fn rest_of_stranger(
     answered(ask_with(lab, 1, "", method, path, Some(body)).await).await
 }
 
-/// The same with another credential.
+/// Like `rest`, with another credential.
 pub(crate) async fn rest_as(
     lab: &Lab,
     bearer: &str,
@@ -67,13 +67,12 @@ pub(crate) async fn rest_as(
 
 async fn answered(mut tls: TlsStream<TcpStream>) -> (StatusCode, Value) {
     let mut answer = Vec::new();
-    // A server may close without a farewell.
+    // The server may close the connection without a TLS `close_notify`.
     let _ = tokio::time::timeout(PATIENCE, tls.read_to_end(&mut answer)).await;
     understand(&answer)
 }
 
-/// What the second node sends to who watches, for three seconds and until so many messages are there:
-/// a watch never ends.
+/// Reads a watch on the second node for at least 3 s, and until this many messages have arrived.
 pub(crate) async fn watch(lab: &Lab, path: &str, messages: usize) -> (StatusCode, Value) {
     const LEAST: Duration = Duration::from_secs(3);
     let mut tls = ask(lab, 1, Method::GET, path, None).await;
@@ -87,7 +86,7 @@ pub(crate) async fn watch(lab: &Lab, path: &str, messages: usize) -> (StatusCode
     }
 }
 
-/// Whether the head is there, and so many messages of a list that never ends.
+/// Whether the response has its headers and at least this many messages of an unterminated JSON array.
 fn has(answer: &[u8], messages: usize) -> bool {
     let answer = std::str::from_utf8(answer).unwrap_or_default();
     let Some((_, body)) = parted(answer) else { return false };
@@ -122,12 +121,12 @@ pub(crate) async fn ask_with(
         body.len()
     );
     tls.write_all(request.as_bytes()).await.unwrap();
-    // TLS may keep what is written until then.
+    // TLS may buffer the request until it is flushed.
     tls.flush().await.unwrap();
     tls
 }
 
-/// A connection to a node, for HTTP/1.1.
+/// Opens a TLS connection to a node, for HTTP/1.1.
 pub(crate) async fn connect(lab: &Lab, node: usize) -> TlsStream<TcpStream> {
     let access = &lab.cluster.access;
     let mut roots = RootCertStore::empty();
@@ -149,7 +148,7 @@ fn understand(answer: &[u8]) -> (StatusCode, Value) {
     (status, serde_json::from_str(&body).unwrap_or(Value::String(body)))
 }
 
-/// The head and the body, once all of the head is there.
+/// Splits a response into headers and body; `None` until the headers are complete.
 fn parted(answer: &str) -> Option<(&str, String)> {
     let (head, body) = answer.split_once("\r\n\r\n")?;
     let body = if head.to_lowercase().contains("transfer-encoding: chunked") {
@@ -174,13 +173,13 @@ fn unchunk(mut body: &str) -> String {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn both_faces_give_the_same_answer() {
+async fn grpc_and_rest_give_the_same_response() {
     let lab = Lab::start(3, 3, 0).await;
     lab.image("tiny").await;
     let client = lab.client();
     let vms = "/v1/projects/default/vms";
 
-    // What one face makes the other shows, to the letter.
+    // A VM created over REST looks identical over both transports.
     let body = json!({"name": "web", "spec": {"vcpus": 1, "memoryMib": 64, "image": "tiny",
         "labels": {"tier": "gold"}}});
     let (status, outcome) = rest(&lab, Method::POST, vms, Some(body)).await;
@@ -197,7 +196,7 @@ async fn both_faces_give_the_same_answer() {
         rest(&lab, Method::POST, &format!("{vms}/web:stop"), Some(json!({"force": true}))).await;
     assert_eq!(status, StatusCode::OK);
 
-    // Failures: the same reason, and the fields.
+    // Errors have the same reason, message and fields.
     let by_grpc = create(&client, "bad", v1::VmSpec { vcpus: 0, ..spec() }).await.unwrap_err();
     let body = json!({"name": "bad", "spec": {"memoryMib": 64, "image": "tiny"}});
     let (status, failure) = rest(&lab, Method::POST, vms, Some(body)).await;
@@ -205,7 +204,7 @@ async fn both_faces_give_the_same_answer() {
     assert_eq!(failure["message"], by_grpc.to_string());
     assert_eq!(failure["details"][0]["reason"], by_grpc.reason());
     assert_eq!(failure["details"][1]["fieldViolations"][0]["field"], "spec.vcpus");
-    // Each label is wrong: a refusal names some of them, and stays small.
+    // All 3,000 labels are invalid. The error lists only some, so that it stays small.
     let labels: BTreeMap<String, &str> = (0..3_000).map(|n| (format!("L{n}"), "x")).collect();
     let spec = v1::VmSpec {
         labels: labels.iter().map(|(key, value)| (key.clone(), (*value).to_owned())).collect(),
@@ -227,12 +226,12 @@ async fn both_faces_give_the_same_answer() {
             "MALFORMED",
         ),
         (Method::POST, vms.to_owned(), Some(json!([1])), 400, "MALFORMED"),
-        // As large as it may be, and larger.
+        // Just under and just over the size limit.
         (Method::POST, vms.to_owned(), Some(json!({"a".repeat(1_000_000): 1})), 400, "MALFORMED"),
         (Method::POST, vms.to_owned(), Some(json!({"a".repeat(1 << 20): 1})), 413, "TOO_LARGE"),
         (Method::POST, vms.to_owned(), Some(many_labels.clone()), 400, "INVALID"),
         (Method::GET, "/v1/events".to_owned(), None, 200, ""),
-        // A revision of another epoch: a history that was left behind.
+        // A revision of another epoch.
         (Method::GET, "/v1/events?sinceRevision=1".to_owned(), None, 410, "OTHER_HISTORY"),
         (
             Method::PUT,
@@ -251,7 +250,7 @@ async fn both_faces_give_the_same_answer() {
         }
     }
 
-    // Every path of the description is served.
+    // Every path in the OpenAPI document is served.
     let document: Value = serde_json::from_str(proto::OPENAPI).unwrap();
     assert_eq!(document["openapi"], "3.1.0");
     let mut paths = 0;
@@ -270,7 +269,7 @@ async fn both_faces_give_the_same_answer() {
         }
     }
     assert!(paths > 30, "only {paths} paths");
-    // A stranger has less to say than somebody who is known.
+    // Requests without a credential have a lower size limit.
     let join = json!({"token": "x".repeat(20 << 10)});
     let (status, answer) = rest_of_stranger(&lab, Method::POST, "/v1/cluster:join", join).await;
     assert_eq!(status, StatusCode::PAYLOAD_TOO_LARGE, "{answer}");

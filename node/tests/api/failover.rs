@@ -1,4 +1,4 @@
-//! Hosts that are lost: what becomes of their VMs, and what people are told.
+//! Lost hosts: failover of their VMs, and the messages that users see.
 
 use std::{
     sync::{
@@ -96,7 +96,7 @@ async fn vms_of_a_lost_host_do_as_their_specs_say() {
     let refused = confirm_dead(&client, lost).await.unwrap_err();
     assert_eq!(refused.reason(), "HOST_UNFIT", "{refused}");
 
-    // Its node goes, and nobody else can take a VM: what there is is kept.
+    // The host's node stops. All other hosts are cordoned, so its VMs stay.
     lab.cluster.stop_node(2).await;
     let host = await_host(&client, lost, |host| host.status == "lost").await;
     assert_eq!(host.ended, "guard");
@@ -119,14 +119,14 @@ async fn vms_of_a_lost_host_do_as_their_specs_say() {
         let vm = get(&client, name).await.unwrap();
         assert_eq!((&*vm.phase, &*vm.host), (phase, lost));
     }
-    // Somebody has seen that it is off. What is to stay waits all the same.
+    // An admin confirms that the host is off. A VM with failover `stay` still waits for it.
     confirm_dead(&client, lost).await.unwrap();
     assert_eq!(await_host(&client, lost, |_| true).await.ended, "person");
     let db = get(&client, "db").await.unwrap();
     assert!(db.message.contains("an operator has confirmed that it is off"), "{}", db.message);
     assert!(db.message.contains("novacron vm update db --failover rebuild"), "{}", db.message);
 
-    // It boots anew: what waited for it goes on there.
+    // The host reboots, and the VMs that waited continue on it.
     lab.cluster.start_node(2).await.unwrap();
     let host = await_host(&client, lost, |host| host.status == "ready").await;
     assert_eq!(host.ended, "");
@@ -135,10 +135,9 @@ async fn vms_of_a_lost_host_do_as_their_specs_say() {
     lab.cluster.stop().await;
 }
 
-/// A host that the cluster does not give to a node is asked for again now and then: each refusal is an entry of the log, and
-/// news to whoever waits for news.
+/// A node backs off after its host is refused, because each refusal is a log entry and wakes all readers of the state.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_host_that_is_refused_is_not_asked_for_without_end() {
+async fn refused_host_is_retried_with_a_backoff() {
     const LOOK: Duration = Duration::from_secs(5);
     let another = Arc::new(AtomicBool::new(false));
     let is_another = another.clone();
@@ -147,7 +146,7 @@ async fn a_host_that_is_refused_is_not_asked_for_without_end() {
         1,
         Arc::new(move |host| {
             if is_another.load(Ordering::Relaxed) {
-                // The same name, and nothing of what the cluster knows by it.
+                // The same name with an id that the cluster does not know.
                 host.id = HostId::from_untyped_uuid(Uuid::now_v7());
             }
         }),
@@ -167,10 +166,10 @@ async fn a_host_that_is_refused_is_not_asked_for_without_end() {
     let before = entries(&lab).await;
     tokio::time::sleep(LOOK).await;
     let count = entries(&lab).await - before;
-    // The leader's own are one a second; those of before came a hundred times a second.
+    // The leader writes one entry per second. Without the backoff there were a hundred per second.
     assert!(count < 25, "{count} entries in {LOOK:?}");
     assert_eq!(host(&lab.client(), "host-0001").await.id, known, "it was given");
-    // Whoever looks at the cluster is told why.
+    // The cluster's status gives the reason.
     let begun = Instant::now();
     let client = lab.client();
     loop {

@@ -1,4 +1,4 @@
-//! Many VMs, failing drivers, actors that die, nodes that come and go.
+//! Many VMs, with failing drivers, killed actors and restarting nodes.
 
 use std::{
     collections::HashSet,
@@ -10,7 +10,7 @@ use v1::vms_client::VmsClient;
 
 use crate::harness::{Lab, create, done, get, spec};
 
-/// The VMs that pass, and a revision from which a watch misses nothing after them.
+/// Lists the VMs that match the filter. Also returns a revision from which a watch misses no later change.
 async fn list(client: &Client, filter: &str) -> (Vec<v1::Vm>, u64) {
     let (mut vms, mut revision) = (Vec::new(), u64::MAX);
     let mut page_token = String::new();
@@ -41,8 +41,8 @@ struct WatchSeen {
     relisted: usize,
 }
 
-/// Watches from before the first VM until each was seen running. Who falls behind further than the
-/// history reaches is told so, lists, and goes on from there.
+/// Watches from before the first VM until all were seen running. If its events are compacted, it lists the VMs and
+/// resumes from there.
 async fn watch_until_running(client: Client, count: usize) -> WatchSeen {
     let (_, since_revision) = list(&client, "").await;
     let mut seen = WatchSeen::default();
@@ -73,18 +73,18 @@ async fn watch_until_running(client: Client, count: usize) -> WatchSeen {
     seen
 }
 
-/// Resident memory of this process, MiB: of all nodes, hosts and clients of the test.
+/// Resident memory of this process, MiB. It includes all nodes, hosts and clients of the test.
 fn memory_mib() -> u64 {
     let status = std::fs::read_to_string("/proc/self/status").unwrap();
     let line = status.lines().find(|line| line.starts_with("VmRSS:")).unwrap();
     line.split_whitespace().nth(1).unwrap().parse::<u64>().unwrap() >> 10
 }
 
-/// Waits until all VMs run; the answer is how long it took.
+/// Waits until all VMs run, and returns how long that took.
 async fn await_running(lab: &Lab, count: usize, patience: Duration) -> Duration {
     let begun = Instant::now();
     loop {
-        // Read from the state: a list of thousands over and over would be what is measured.
+        // Reads the state directly: listing thousands of VMs repeatedly would dominate the measurement.
         let view = lab.cluster.daemons.iter().flatten().next().unwrap().store.view();
         let state = &view.state;
         let running = state
@@ -100,7 +100,7 @@ async fn await_running(lab: &Lab, count: usize, patience: Duration) -> Duration 
     }
 }
 
-/// All nodes hold the same history.
+/// Waits until all nodes have applied the same entry, and checks that their hashes and states are equal.
 async fn assert_same_state(lab: &Lab) {
     let deadline = Instant::now() + Duration::from_secs(30);
     loop {
@@ -118,11 +118,11 @@ async fn assert_same_state(lab: &Lab) {
     }
 }
 
-/// `FLEET=10000` for the full size.
+/// Set `FLEET=10000` for the full size.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_fleet_runs_although_drivers_fail() {
     let count: u32 = std::env::var("FLEET").ok().map_or(1_000, |text| text.parse().unwrap());
-    // A simulated host has room for more than a hundred.
+    // A simulated host fits more than a hundred VMs.
     let hosts = usize::try_from(count / 100).unwrap().max(30);
     let mut lab = Lab::start(3, hosts, 10).await;
     let size = usize::try_from(count).unwrap();
@@ -144,8 +144,7 @@ async fn a_fleet_runs_although_drivers_fail() {
     println!("listed by page three times in {:.1?}", begun.elapsed());
     println!("memory of three nodes, {hosts} hosts and the clients: {} MiB", memory_mib());
 
-    // The whole cluster restarts; its hosts lose their instances, as after a power cut, and make them
-    // again.
+    // The whole cluster restarts. Its hosts lose their instances, as after a power cut, and recreate them.
     let begun = Instant::now();
     for number in 0..3 {
         lab.cluster.stop_node(number).await;
@@ -163,7 +162,7 @@ async fn a_fleet_runs_although_drivers_fail() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn any_actor_may_die() {
+async fn operations_complete_when_any_actor_is_killed() {
     let lab = Lab::start(3, 3, 0).await;
     lab.image("tiny").await;
     let client = lab.client();
@@ -183,9 +182,9 @@ async fn any_actor_may_die() {
     lab.cluster.stop().await;
 }
 
-/// A leader that leaves hands over, and nobody has to wait for an election.
+/// A leader that stops transfers its leadership, so clients do not wait for an election.
 #[tokio::test(flavor = "multi_thread")]
-async fn nodes_come_and_go() {
+async fn operations_complete_while_nodes_restart() {
     let mut lab = Lab::start(3, 3, 0).await;
     lab.image("tiny").await;
     let client = lab.client();

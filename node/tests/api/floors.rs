@@ -1,10 +1,10 @@
-//! The floors of the house: imports go down only, and what is dangerous or heavy stays in its room.
+//! Crate layering: no crate depends on a higher layer, and risky or heavy libraries are confined to a few crates.
 
 use std::{collections::BTreeMap, process::Command};
 
 use serde_json::Value;
 
-/// Crates by floor, lowest first.
+/// Each crate's layer, lowest first.
 const FLOORS: &[(&str, u8)] = &[
     ("novacron-domain", 0),
     ("novacron-guard", 0),
@@ -48,14 +48,14 @@ const WALLS: &[(&str, &[&str])] = &[
             // Only the status codes, to choose an exit code.
             "novacron-cli",
             "novacron",
-            // etcd speaks it too.
+            // For etcd's gRPC API.
             "novacron-benchmarks",
         ],
     ),
 ];
 
 #[test]
-fn imports_go_down_and_walls_hold() {
+fn dependencies_respect_layers_and_library_limits() {
     let output = Command::new(env!("CARGO"))
         .args(["metadata", "--format-version", "1", "--no-deps", "--offline"])
         .current_dir(env!("CARGO_MANIFEST_DIR"))
@@ -86,7 +86,7 @@ fn imports_go_down_and_walls_hold() {
     assert!(seen > 50, "only {seen} dependencies were seen");
 }
 
-/// Code that ends a row on which others depend, and the only file in `domain/src` that may contain it.
+/// Code that deletes a row on which others depend, and the only file in `domain/src` that may contain it.
 const ENDINGS: &[(&str, &str)] = &[
     ("deleting = true", "vm/deletion.rs"),
     ("delete::<Vm>", "vm/deletion.rs"),

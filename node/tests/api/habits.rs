@@ -1,5 +1,4 @@
-//! The command line from day to day: what scripts are answered, what happened and by whom, and what somebody is told who
-//! does not wait.
+//! Everyday use of the CLI: output for scripts, the event log, and Ctrl-C.
 
 use std::{process::Command, time::Duration};
 
@@ -12,12 +11,12 @@ use crate::{
 };
 
 #[tokio::test(flavor = "multi_thread")]
-async fn scripts_and_people_are_answered() {
+async fn commands_print_json_and_readable_output() {
     let lab = Lab::start(1, 1, 0).await;
     lab.image("tiny").await;
     let desk = Desk::new(&lab);
 
-    // A command, its exit code, and what its answer has at some places. What failed is answered on standard error.
+    // Checks a command's exit code, and its JSON output at some pointers. A failed command writes its JSON to stderr.
     let check = |line: &str, code: i32, places: &[(&str, Value)]| {
         let said = desk.run(line);
         assert_eq!(said.code, Some(code), "{line}: {}{}", said.out, said.err);
@@ -61,7 +60,7 @@ async fn scripts_and_people_are_answered() {
     check("credential rm alice -o json", 0, &[]);
     check("alert -o json", 0, &[]);
 
-    // A command, and what stands in what it says.
+    // Checks that a command's output contains these parts.
     let events = "event list --no-headers -o csv --columns kind,name,event,by";
     let check = |line: &str, parts: &[&str]| {
         let said = desk.run(line);
@@ -82,7 +81,7 @@ async fn scripts_and_people_are_answered() {
     check("node list", &["voters", "n1"]);
     check("vm ssh db", &["novacron vm start db"]);
 
-    // A change that a reboot has to bring, and none any more once it is taken back.
+    // An update marks the VM as needing a reboot, and undoing the update clears the mark.
     assert_eq!(desk.run("vm start db").code, Some(0));
     for (memory, mark) in [("512", "needed"), ("256", "-")] {
         assert_eq!(desk.run(&format!("vm update db --memory {memory}")).code, Some(0));
@@ -94,9 +93,9 @@ async fn scripts_and_people_are_answered() {
     lab.cluster.stop().await;
 }
 
-/// Whoever is meant, a watch has the changes that a list has.
+/// For every kind of `by` filter, a watch gets the same changes as a list.
 #[tokio::test(flavor = "multi_thread")]
-async fn who_follows_somebody_misses_nothing() {
+async fn watch_filtered_by_author_matches_the_list() {
     let lab = Lab::start(1, 1, 0).await;
     lab.image("tiny").await;
     let (alice, _) = lab.client_as("operator", "alice").await;
@@ -127,9 +126,9 @@ async fn who_follows_somebody_misses_nothing() {
     lab.cluster.stop().await;
 }
 
-/// Who presses Ctrl-C is told what the cluster goes on with.
+/// After Ctrl-C, the CLI lists the operations that continue.
 #[tokio::test(flavor = "multi_thread")]
-async fn who_leaves_is_told_what_goes_on() {
+async fn interrupted_command_lists_the_operations_that_continue() {
     let lab = Lab::start(1, 1, 0).await;
     lab.image("tiny").await;
     let desk = Desk::new(&lab);
@@ -138,7 +137,7 @@ async fn who_leaves_is_told_what_goes_on() {
         while !vm.is_empty() && get(&lab.client(), vm).await.is_err() {
             tokio::time::sleep(Duration::from_millis(50)).await;
         }
-        // It hears of the VM a moment after it is there.
+        // The CLI gets its response a moment after the VM exists.
         tokio::time::sleep(Duration::from_secs(2)).await;
         let pid = child.id().to_string();
         assert!(Command::new("kill").args(["-INT", &pid]).status().unwrap().success());

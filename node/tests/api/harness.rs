@@ -1,4 +1,4 @@
-//! A cluster for tests, and clients of it.
+//! A test cluster and its clients.
 
 use std::{
     path::Path,
@@ -25,17 +25,17 @@ impl Lab {
         Lab::begin(nodes, hosts, failures_per_mille, None, Vec::new(), Vec::new()).await
     }
 
-    /// The same, with agents that cut the power of hosts.
+    /// Like `start`, with fencing agents.
     pub async fn start_fencing(nodes: usize, hosts: usize, agents: Vec<FencingAgent>) -> Lab {
         Lab::begin(nodes, hosts, 0, None, Vec::new(), agents).await
     }
 
-    /// The same, with somebody who is told of alerts.
+    /// Like `start`, with alert receivers.
     pub async fn start_telling(nodes: usize, hosts: usize, receivers: Vec<Receiver>) -> Lab {
         Lab::begin(nodes, hosts, 0, None, receivers, Vec::new()).await
     }
 
-    /// The same, with something over each host's driver.
+    /// Like `start`, with a hook that can change each host, for example to wrap its driver.
     pub async fn start_over(nodes: usize, hosts: usize, over: Over) -> Lab {
         Lab::begin(nodes, hosts, 0, Some(over), Vec::new(), Vec::new()).await
     }
@@ -63,12 +63,12 @@ impl Lab {
         Lab { cluster, directory }
     }
 
-    /// Where the cluster lies, a directory for each node in it.
+    /// The cluster's directory, with a subdirectory for each node.
     pub fn directory(&self) -> &Path {
         self.directory.path()
     }
 
-    /// The number of the node that leads.
+    /// The leader's index, from 0.
     pub async fn leader(&self) -> usize {
         let client = self.client();
         let call = client.call(v1::GetClusterRequest::default(), async |channel, request| {
@@ -82,7 +82,7 @@ impl Lab {
         client(&self.cluster.access)
     }
 
-    /// Waits until so many nodes vote: votes come one after the other, once a node has kept up for a
+    /// Waits until there are `count` voters. Nodes are promoted one at a time, after keeping up with the log for a
     /// while.
     pub async fn await_voters(&self, count: usize) {
         let deadline = Instant::now() + Duration::from_secs(60);
@@ -103,19 +103,19 @@ impl Lab {
         }
     }
 
-    /// A client with a credential of its own.
+    /// A client with a new cluster-wide credential, and its bearer token.
     pub async fn client_as(&self, role: &str, name: &str) -> (Client, String) {
         self.client_in("", role, name).await
     }
 
-    /// A client with a credential for one project.
+    /// A client with a new credential for one project, and its bearer token.
     pub async fn client_in(&self, project: &str, role: &str, name: &str) -> (Client, String) {
         let bearer = self.credential(project, role, name).await.bearer;
         let access = Access { bearer: bearer.clone(), ..self.cluster.access.clone() };
         (client(&access), bearer)
     }
 
-    /// A fresh credential; for the whole cluster without a project.
+    /// Creates a credential, which is cluster-wide if `project` is empty.
     pub async fn credential(
         &self,
         project: &str,
@@ -140,7 +140,7 @@ impl Lab {
         self.image_in("", name).await;
     }
 
-    /// An image for one project; its id.
+    /// Creates an image in a project and returns its id.
     pub async fn image_in(&self, project: &str, name: &str) -> String {
         let client = self.client();
         let request = v1::CreateImageRequest {

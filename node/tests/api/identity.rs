@@ -1,4 +1,4 @@
-//! A small identity provider on this machine. Whoever runs the test says who has signed in there.
+//! A mock OpenID Connect provider on localhost. The test decides who signs in.
 
 use std::{
     collections::BTreeMap,
@@ -34,14 +34,14 @@ pub struct Provider {
 struct Inner {
     url: String,
     key: Ed25519KeyPair,
-    /// What the key is called; each new one has the next number.
+    /// The key's id, which grows with each rotation.
     number: usize,
-    /// What tokens for codes say, and the hash of what has to be shown for each.
+    /// For each authorization code, the token's claims and the PKCE challenge.
     codes: BTreeMap<String, (Value, String)>,
-    /// Whoever has confirmed the device.
+    /// The claims of the user who confirmed the device.
     confirmed: Option<Value>,
     keys_asked: usize,
-    /// Whether the next question for a token is lost.
+    /// Whether the next token request fails with 502.
     is_away: bool,
 }
 
@@ -79,7 +79,7 @@ impl Provider {
         self.inner.lock().unwrap()
     }
 
-    /// Lets somebody in whose browser was sent to this address: what it comes back with.
+    /// Signs in a user whose browser was redirected to this URL. Returns the `code` and `state` of the callback.
     pub fn let_in(&self, address: &str, mut claims: Value) -> Value {
         let query: BTreeMap<String, String> =
             Url::parse(address).unwrap().query_pairs().into_owned().collect();
@@ -95,12 +95,12 @@ impl Provider {
         json!({"code": code, "state": query["state"]})
     }
 
-    /// Has somebody confirm the device.
+    /// Confirms the device as the user with these claims.
     pub fn confirm(&self, claims: Value) {
         self.inner().confirmed = Some(claims);
     }
 
-    /// Has the next question for a token end at a proxy.
+    /// Makes the next token request fail with 502, as if at a proxy.
     pub fn miss_one(&self) {
         self.inner().is_away = true;
     }
@@ -135,7 +135,7 @@ async fn keys(State(inner): Shared) -> Json<Value> {
     inner.keys_asked += 1;
     let x = URL_SAFE_NO_PAD.encode(inner.key.public_key().as_ref());
     let key = json!({"kid": inner.number.to_string(), "kty": "OKP", "crv": "Ed25519", "x": x});
-    // A key of a kind that nobody knows is in nobody's way.
+    // A key of an unknown type must be ignored.
     Json(json!({"keys": [{"kty": "moon", "kid": 7}, key]}))
 }
 

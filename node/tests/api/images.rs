@@ -1,4 +1,4 @@
-//! Images' files: taken by one node, kept by several, brought to the hosts that need them.
+//! Image files: uploaded to one node, replicated to others, and fetched by the hosts that need them.
 
 use std::{
     io::{Read, Write},
@@ -19,7 +19,7 @@ use crate::{
 
 const PATIENCE: Duration = Duration::from_secs(60);
 
-/// A file whose bytes nobody has yet, and how it is announced.
+/// Writes a file of random bytes and returns its upload description.
 fn file(directory: &Path, bytes: usize) -> Upload {
     let mut random = fastrand::Rng::new();
     let content: Vec<u8> = std::iter::repeat_with(|| random.u8(..)).take(bytes).collect();
@@ -83,7 +83,7 @@ async fn await_holders(client: &Client, name: &str, count: usize) -> Vec<String>
     }
 }
 
-/// Whether each node has the file, whole.
+/// For each node, whether it has an intact copy of the file.
 fn copies(directory: &Path, file: &Upload) -> Vec<bool> {
     let is_whole = |node: &PathBuf| {
         std::fs::read(node.join("images").join(&file.sha256))
@@ -108,15 +108,15 @@ async fn an_image_survives_its_first_holder_and_reaches_every_host() {
     let holder =
         client(&one).upload(std::slice::from_ref(&file), |more| sent += more).await.unwrap();
     assert!(sent <= file.size_bytes);
-    // Again: it is there already.
+    // A second upload finds the file already there.
     assert_eq!(client(&one).upload(std::slice::from_ref(&file), |_| ()).await.unwrap(), holder);
     make(&admin, "disk", &file, &holder).await.unwrap();
-    // Whichever node was asked: it looked into the file.
+    // The disk size was read from the file, whichever node handled the request.
     assert_eq!(image(&admin, "disk").await.disk_mib, 4);
     let two = await_holders(&admin, "disk", 2).await;
     assert!(two.contains(&holder), "{two:?}");
 
-    // Who took it first is gone, and every host gets it all the same.
+    // The first holder stops, and the remaining hosts still get the file.
     lab.cluster.stop_node(0).await;
     let survivors = lab.cluster.daemons.iter().flatten();
     let hosts: Vec<String> = survivors
@@ -138,7 +138,7 @@ async fn an_image_survives_its_first_holder_and_reaches_every_host() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn what_is_not_the_announced_file_is_refused() {
+async fn upload_that_differs_from_its_description_is_refused() {
     let lab = Lab::start(1, 1, 0).await;
     let here = tempfile::tempdir().unwrap();
     let file = file(here.path(), 100_000);
@@ -171,7 +171,7 @@ async fn what_is_not_the_announced_file_is_refused() {
         assert_eq!(error.code(), Some(Code::InvalidArgument), "{error}");
         assert!(error.to_string().contains("holder"), "{error}");
     }
-    // The file is whole, and something else than it is said to be.
+    // The file is intact, but not of the declared format.
     let holder = admin.upload(std::slice::from_ref(&file), |_| ()).await.unwrap();
     let error = make_of(&admin, "other", "qcow2", &file, &holder).await.unwrap_err();
     assert_eq!(error.code(), Some(Code::InvalidArgument), "{error}");
@@ -180,7 +180,7 @@ async fn what_is_not_the_announced_file_is_refused() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_project_gets_no_file_for_its_checksum() {
+async fn checksum_alone_gives_no_access_to_a_file_of_another_project() {
     let lab = Lab::start(3, 3, 0).await;
     let here = tempfile::tempdir().unwrap();
     let (file, other, shared) =
@@ -204,7 +204,7 @@ async fn a_project_gets_no_file_for_its_checksum() {
     let copy = lab.directory().join("n1/images").join(&file.sha256);
     let inode = std::fs::metadata(&copy).unwrap().ino();
 
-    // The node that has the file answers like another one that asks it.
+    // The response is the same from the holder and from a node that has to ask the holder.
     let refused = async |bearer: &str| {
         for node in [0, 1] {
             let error = make(&at(node, bearer), "disk", &file, &holder).await.unwrap_err();
@@ -217,20 +217,20 @@ async fn a_project_gets_no_file_for_its_checksum() {
     let error = at(0, &red).upload(std::slice::from_ref(&guess), |_| ()).await.unwrap_err();
     assert!(error.to_string().contains("SHA-256"), "{error}");
     refused(&red).await;
-    // Whoever has the bytes may use them, and so may the project as soon as it has an image of them.
+    // A caller that uploaded the file may use it. So may its whole project, once that has an image with the file.
     assert_eq!(at(0, &red).upload(std::slice::from_ref(&file), |_| ()).await.unwrap(), holder);
     assert_eq!(std::fs::metadata(&copy).unwrap().ino(), inode, "disks rest on the first copy");
     refused(&colleague).await;
     make(&at(1, &red), "disk", &file, &holder).await.unwrap();
     make(&at(1, &colleague), "again", &file, &holder).await.unwrap();
-    // Everybody may use the images of the cluster.
+    // Every project may use the files of cluster-wide images.
     let holder = admin.upload(std::slice::from_ref(&shared), |_| ()).await.unwrap();
     make(&admin, "shared", &shared, &holder).await.unwrap();
     make(&at(1, &red), "own", &shared, &holder).await.unwrap();
     lab.cluster.stop().await;
 }
 
-/// Serves `content` to whoever asks, as often as asked.
+/// Serves `content` for every request, and returns the URL.
 fn serve(content: Vec<u8>) -> String {
     let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
     let address = listener.local_addr().unwrap();
@@ -246,7 +246,7 @@ fn serve(content: Vec<u8>) -> String {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_command_takes_files_and_urls() {
+async fn image_create_accepts_files_and_urls() {
     let lab = Lab::start(1, 1, 0).await;
     let here = tempfile::tempdir().unwrap();
     let file = file(here.path(), 300_000);
@@ -294,7 +294,7 @@ async fn the_command_takes_files_and_urls() {
         (&["three", "--qcow2", path], "is not a qcow2 disk"),
         (&["three", "--raw", &qcow2], "import it as qcow2"),
         (&["three", "--disk", &vmdk], "has a header that cannot be read"),
-        // Seen before anything is looked for.
+        // Checksum errors are reported before the file is opened.
         (&["three", "--raw", "/nowhere", "--sha512", right], "is a SHA-256, not a SHA-512"),
         (&["three", "--raw", "/nowhere", "--checksum", &right[1..]], "has 63 digits"),
         (&["three", "--raw", "/nowhere", "--checksum", &sums], "no checksum of nowhere"),

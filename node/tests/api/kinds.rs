@@ -1,5 +1,5 @@
-//! Every kind of operation, struck at every call of a driver in every way: at its end the cluster and the
-//! hosts are as if it had been done, or as if it had never begun.
+//! Injects every fault into every driver call of every kind of operation. Afterwards the cluster and the hosts must
+//! look as if the operation had completed or had never started.
 
 use std::{
     collections::BTreeSet,
@@ -23,12 +23,12 @@ use crate::{
     tally::Tally,
 };
 
-/// What is tried: the kind, how its VM is before, and afterwards when it was done.
+/// A kind of operation, and its VM's state before and after it succeeds.
 struct Case {
     kind: Kind,
     before: Picture,
     after: Picture,
-    /// Whether the VM's disks lie in a pool.
+    /// Whether the VM's disks are in a pool.
     pool: bool,
 }
 
@@ -36,8 +36,8 @@ const fn case(kind: Kind, before: Picture, after: Picture) -> Case {
     Case { kind, before, after, pool: false }
 }
 
-/// The kinds whose work is done by drivers' calls for a VM that somebody asked for. A failover is begun by
-/// the loss of a host; drains and restores, and probes, have cases of their own.
+/// The operations that a user requests for one VM. Failovers start when a host is lost. Drains, restores and probes
+/// have their own modules.
 const CASES: &[Case] = &[
     case(Kind::Create, GONE, RUNNING),
     case(Kind::Start, STOPPED, RUNNING),
@@ -58,7 +58,7 @@ const CASES: &[Case] = &[
 ];
 
 impl Case {
-    /// Its kind, and what it is done to where that is not an ordinary VM.
+    /// The kind's name, with a suffix if the VM is stopped, paused or in a pool.
     fn name(&self) -> &'static str {
         match (self.kind, self.before, self.pool) {
             (Kind::Migrate, STOPPED, _) => "migrate-stopped",
@@ -74,13 +74,13 @@ impl Case {
     }
 }
 
-/// The stage of these kinds, and those of them that were called off.
+/// The test cluster, and the cases that were rolled back at least once.
 struct Kinds {
     stage: Stage,
     undone: Mutex<BTreeSet<&'static str>>,
 }
 
-/// One operation on a VM of its own.
+/// One operation on a dedicated VM.
 struct Trial<'a> {
     case: &'a Case,
     vm: String,
@@ -144,7 +144,7 @@ pub async fn act(client: &Client, kind: Kind, vm: &str, to: &str) -> Result<v1::
 }
 
 impl Kinds {
-    /// Makes a VM as the case wants it.
+    /// Creates a VM in the case's initial state.
     async fn make(&self, case: &Case, vm: &str, spec: v1::VmSpec) {
         if case.before == GONE {
             return;
@@ -162,7 +162,7 @@ impl Kinds {
         assert_eq!(done(&self.stage.client, &outcome).await.status, "done");
     }
 
-    /// Asks for the operation, with its script armed.
+    /// Arms the script and requests the operation.
     async fn ask<'a>(&self, case: &'a Case, vm: String, at: usize, fault: Fault) -> Trial<'a> {
         self.ask_to(case, vm, at, fault, "").await
     }
@@ -188,7 +188,7 @@ impl Kinds {
         self.ask(case, vm, at, fault).await
     }
 
-    /// The end is one of the two that may be, in the cluster and on the hosts.
+    /// Checks that the operation is done or rolled back, and that the cluster's state and the hosts agree with that.
     async fn check(&self, trial: &Trial<'_>, how: &str) {
         let Trial { case, vm, operation, .. } = trial;
         let what = format!("{} at call {} {how}", case.name(), trial.at);
@@ -209,7 +209,7 @@ impl Kinds {
         }
     }
 
-    /// The calls that a kind makes when nothing goes wrong.
+    /// The driver calls that a case makes without faults.
     async fn calls(&self, case: &Case) -> Vec<String> {
         let vm = format!("plain-{}", case.name());
         let trial = self.begin(case, vm, 0, Fault::None).await;
@@ -217,7 +217,7 @@ impl Kinds {
         self.stage.script.calls(&trial.vm)
     }
 
-    /// Every fault struck every call, and what was called off was undone where it can be.
+    /// Checks that every fault hit every call, and that every kind that supports it was rolled back at least once.
     fn assert_hit(&self, steps: &[(&Case, usize)]) {
         for fault in FAULTS {
             let way = format!("{fault:?}");
@@ -239,7 +239,7 @@ fn undoable(kind: Kind) -> bool {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn every_kind_ends_done_or_as_if_it_had_never_begun() {
+async fn every_operation_completes_or_rolls_back_under_faults() {
     let tally = Arc::new(Tally::default());
     tokio::join!(
         of_vms(&tally),
@@ -249,7 +249,7 @@ async fn every_kind_ends_done_or_as_if_it_had_never_begun() {
     );
     println!("{}", tally.table());
     let kinds = tally.kinds();
-    // What a batch does, its parts do; and what moves is no VM's.
+    // A batch only runs child operations, and disk copies bypass the script.
     let of_vms = |kind: &Kind| !matches!(kind, Kind::Batch | Kind::Move);
     for kind in Kind::ALL.into_iter().filter(of_vms) {
         assert!(kinds.contains(kind.as_str()), "{kind:?} was never struck");
@@ -284,7 +284,7 @@ async fn of_vms(tally: &Arc<Tally>) {
         steps.extend((0..calls.len()).map(|at| (case, at)));
     }
 
-    // Each call struck in each way.
+    // Injects each fault into each call.
     let trials: Vec<_> =
         steps.iter().flat_map(|(case, at)| FAULTS.map(|fault| (*case, *at, fault))).collect();
     let now = &kinds;
@@ -295,7 +295,7 @@ async fn of_vms(tally: &Arc<Tally>) {
     })
     .await;
 
-    // Called off at each call, and what undoes it struck too.
+    // Cancels at each call, and injects faults into the rollback too.
     kinds.stage.script.hold();
     let trials: Vec<_> = steps
         .iter()
@@ -308,7 +308,7 @@ async fn of_vms(tally: &Arc<Tally>) {
     let trials = all(trials, async |(case, at, undo)| {
         let vm = format!("{}-{at}-off-{undo:?}", case.name()).to_lowercase();
         let trial = now.begin(case, vm, at, Fault::Holds).await;
-        // Past the switch of a migration it is too late.
+        // A migration cannot be cancelled after its switch.
         let _ = cancel(&now.stage.client, &trial.operation).await;
         now.stage.script.add(&trial.vm, undo);
         (trial, undo)
@@ -320,7 +320,7 @@ async fn of_vms(tally: &Arc<Tally>) {
     })
     .await;
 
-    // The leader is lost between any two calls.
+    // Loses the leader while each call is held.
     kinds.stage.script.hold();
     let trials = all(steps.clone(), async |(case, at)| {
         let vm = format!("{}-{at}-leader", case.name());
@@ -334,7 +334,7 @@ async fn of_vms(tally: &Arc<Tally>) {
     let now = &kinds;
     all(trials, async |trial| now.check(&trial, "leader lost").await).await;
 
-    // The host is lost at each call, with all that ran on it: for a moment, and for longer than its lease.
+    // Loses the host and its guests at each call: briefly, and for longer than its lease.
     for (lost, lapses) in [("host-0003", false), ("host-0002", true)] {
         lose(&mut kinds, &steps, lost, lapses).await;
     }
@@ -342,13 +342,13 @@ async fn of_vms(tally: &Arc<Tally>) {
     kinds.stage.lab.cluster.stop().await;
 }
 
-/// A host is lost while calls are held. VMs that may be made anew are, when its lease has lapsed, and what
-/// is done then is struck too.
+/// Loses a host while calls are held. If its lease expires, VMs with failover `rebuild` are recreated, with faults in
+/// those calls too.
 async fn lose(kinds: &mut Kinds, steps: &[(&'static Case, usize)], lost: &str, lapses: bool) {
     kinds.stage.lab.await_voters(NODES).await;
     let now = &*kinds;
     let hosts: Vec<String> = (0..NODES).map(host_name).collect();
-    // To that host, and from it.
+    // A migration is tested both from and to that host.
     let ways =
         |case: &Case| if case.kind == Kind::Migrate { vec!["from", "to"] } else { vec!["on"] };
     let rows: Vec<_> = steps
@@ -376,7 +376,7 @@ async fn lose(kinds: &mut Kinds, steps: &[(&'static Case, usize)], lost: &str, l
     })
     .await;
     now.stage.script.hold();
-    // What is created is created there.
+    // New VMs are placed on that host, the only one that is not cordoned.
     let (creates, others): (Vec<_>, Vec<_>) =
         rows.into_iter().partition(|(case, ..)| case.kind == Kind::Create);
     let ask = async |(case, at, way, vm): (&'static Case, usize, &str, String)| {

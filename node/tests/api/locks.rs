@@ -1,4 +1,4 @@
-//! Locks over the API: one owner at a time, and a resource that refuses who is late.
+//! Locks through the API: one owner at a time, and a resource that refuses stale fences.
 
 use std::{
     sync::atomic::{AtomicU64, Ordering},
@@ -47,7 +47,7 @@ async fn held(client: &Client, fence: u64, renews: bool) -> Result<v1::Outcome, 
         .await
 }
 
-/// What a lock protects: it remembers the highest fence, and takes nothing under a lower one.
+/// The protected resource. It stores the highest fence and refuses writes with a lower one.
 #[derive(Default)]
 struct Resource(AtomicU64);
 
@@ -58,7 +58,7 @@ impl Resource {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn an_owner_that_slept_too_long_writes_nothing() {
+async fn owner_of_an_expired_lock_cannot_write() {
     let lab = Lab::start(3, 0, 0).await;
     lab.await_voters(3).await;
     let client = lab.client();
@@ -69,7 +69,7 @@ async fn an_owner_that_slept_too_long_writes_nothing() {
     let refused = acquire(&client, ask(&client, "b", 1_000, 0).await).await.unwrap_err();
     assert_eq!(refused.reason(), "LOCK_HELD", "{refused}");
 
-    // It is waited for; the same request again is the same wish.
+    // The second owner waits. Repeating its request does not queue it twice.
     let wish = ask(&client, "b", 60_000, 30_000).await;
     let (one, again) = tokio::join!(acquire(&client, wish.clone()), acquire(&client, wish));
     let second = one.unwrap();
@@ -82,7 +82,7 @@ async fn an_owner_that_slept_too_long_writes_nothing() {
     assert_eq!(held(&client, first.fence, true).await.unwrap_err().reason(), "FENCED");
     assert!(resource.write(second.fence));
 
-    // A queue, in the order of asking, over releases.
+    // Releases grant the lock to the waiters in order.
     held(&client, second.fence, true).await.unwrap();
     let mut last = second.fence;
     let mut waiting = Vec::new();

@@ -1,5 +1,4 @@
-//! The product as its users meet it: a three-node cluster over its API, the rules of the house, and
-//! what the documents say.
+//! End-to-end tests of a cluster through its API and CLI, and checks of the code's structure and of the documentation.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test that cannot go on fails")]
 #![allow(clippy::print_stdout, reason = "figures for the reader of a test's output")]
 

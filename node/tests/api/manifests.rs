@@ -1,10 +1,10 @@
-//! Manifests and user data as people save them, by the program itself.
+//! Manifests and user data files, through the CLI.
 
 use std::{path::Path, process::Command};
 
 use crate::harness::Lab;
 
-/// What the program says, in its own directory, and its exit code.
+/// Runs `novacron` in `here`. Returns the exit code, and stdout followed by stderr.
 fn novacron(here: &Path, arguments: &str) -> (i32, String) {
     let output = Command::new(env!("CARGO_BIN_EXE_novacron"))
         .args(arguments.split(' '))
@@ -17,7 +17,7 @@ fn novacron(here: &Path, arguments: &str) -> (i32, String) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn files_do_what_they_say_or_nothing() {
+async fn valid_files_are_applied_and_invalid_ones_change_nothing() {
     let lab = Lab::start(1, 1, 0).await;
     lab.image("tiny").await;
     let here = tempfile::tempdir().unwrap();
@@ -37,7 +37,7 @@ async fn files_do_what_they_say_or_nothing() {
     for (name, data) in files {
         std::fs::write(here.path().join(name), data).unwrap();
     }
-    // What is typed, the exit code, and some of what is said.
+    // The arguments, the exit code, and a part of the output.
     let table = [
         ("apply -f web.yaml", 0, "VM web created"),
         ("apply -f web.yaml", 0, "VM web: unchanged"),

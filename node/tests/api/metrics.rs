@@ -1,5 +1,4 @@
-//! What nodes measure: it is what is scraped, and a real Prometheus takes it from a cluster and
-//! answers the dashboards and the rules with it.
+//! Metrics: scrapes match the inventory, and a real Prometheus can evaluate the dashboards and rules with them.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -25,10 +24,10 @@ use crate::{
     harness::{Lab, create, done, spec},
 };
 
-/// What a scrape says, by family.
+/// The type and labels of each metric family in a scrape.
 struct Scraped {
     kinds: BTreeMap<String, String>,
-    /// The labels of the series of a family.
+    /// The label names, by family.
     labels: BTreeMap<String, BTreeSet<String>>,
 }
 
@@ -57,7 +56,7 @@ fn read(text: &str) -> Scraped {
     scraped
 }
 
-/// What happens only sometimes.
+/// Metrics that may be missing from a scrape.
 const SELDOM: &[&str] = &[
     "novacron_actor_failures_total",
     "novacron_raft_snapshot_duration_seconds",
@@ -65,7 +64,7 @@ const SELDOM: &[&str] = &[
     "novacron_trace_spans_total",
     "novacron_canary_duration_seconds",
     "novacron_canary_failures",
-    // Only where machines are rented.
+    // These exist only with a cloud provider.
     "novacron_cloud_breakers_open",
     "novacron_cloud_call_duration_seconds",
     "novacron_cloud_calls_total",
@@ -77,13 +76,13 @@ const SELDOM: &[&str] = &[
 ];
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_cluster_is_scraped() {
+async fn scraped_metrics_match_the_inventory() {
     let lab = Lab::start(3, 2, 0).await;
     lab.await_voters(3).await;
     lab.image("tiny").await;
     work(&lab).await;
     let mut texts = Vec::new();
-    // One of them leads.
+    // All nodes are scraped, because some metrics exist only on the leader.
     for node in 0..3 {
         texts.push(scrape(&lab, node).await);
     }
@@ -131,7 +130,7 @@ async fn a_cluster_is_scraped() {
     lab.cluster.stop().await;
 }
 
-/// Has everything happen that is counted.
+/// Generates activity for all regular metrics.
 async fn work(lab: &Lab) {
     let client = lab.client();
     let outcome = create(&client, "vm1", spec()).await.unwrap();
@@ -161,7 +160,7 @@ async fn work(lab: &Lab) {
     assert_eq!(status, StatusCode::NOT_FOUND);
     let (status, _) = watch(lab, "/v1/events:watch?sinceRevision=0", 0).await;
     assert_eq!(status, StatusCode::OK);
-    // What ended is written down a moment later.
+    // Ended operations are counted a moment later.
     tokio::time::sleep(Duration::from_millis(1_500)).await;
 }
 
@@ -175,7 +174,7 @@ fn packaging(file: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../packaging").join(file)
 }
 
-/// Whether Debian's `prometheus` is here. Where everything must be tried, it must.
+/// Whether Debian's `prometheus` is installed. Panics if it is missing and `REQUIRE_REAL_VMS` is set.
 fn has_prometheus() -> bool {
     let found = ["prometheus", "promtool"].iter().all(|program| {
         Command::new(program)
@@ -192,7 +191,7 @@ fn has_prometheus() -> bool {
     found
 }
 
-/// Has Prometheus' own tool look at something.
+/// Runs `promtool`, if it is installed, and checks that it succeeds.
 fn promtool(arguments: &[&str], input: &str) {
     if !has_prometheus() {
         return;
@@ -212,7 +211,7 @@ fn promtool(arguments: &[&str], input: &str) {
 }
 
 #[test]
-fn rules_and_dashboards_ask_for_what_there_is() {
+fn rules_and_dashboards_use_only_existing_metrics() {
     let rules = packaging("prometheus/rules.yml");
     promtool(&["check", "rules", rules.to_str().unwrap()], "");
     promtool(&["test", "rules", packaging("prometheus/rules.test.yml").to_str().unwrap()], "");
@@ -242,7 +241,7 @@ fn rules_and_dashboards_ask_for_what_there_is() {
     }
 }
 
-/// What the dashboards ask.
+/// The queries of the Grafana dashboards.
 fn dashboards() -> Vec<String> {
     let mut queries = Vec::new();
     for file in ["grafana/novacron-cluster.json", "grafana/novacron-nodes.json"] {
@@ -259,7 +258,7 @@ fn dashboards() -> Vec<String> {
     queries
 }
 
-/// A Prometheus that scrapes a cluster, as packaging/prometheus/ has it.
+/// A Prometheus that scrapes a cluster with the configuration in packaging/prometheus/.
 struct Prometheus {
     process: Child,
     address: String,
@@ -296,7 +295,7 @@ impl Prometheus {
         Prometheus { process, address }
     }
 
-    /// The series that a query finds now; none while nobody answers.
+    /// The result of an instant query; empty while Prometheus is not listening.
     async fn ask(&self, query: &str) -> Vec<Value> {
         let url = format!("http://{}", self.address);
         let tool = tokio::process::Command::new("promtool")
@@ -311,7 +310,7 @@ impl Prometheus {
         serde_json::from_slice(&output.stdout).unwrap_or_default()
     }
 
-    /// What the rules are at present.
+    /// The current state of the rules.
     async fn rules(&self) -> Vec<Value> {
         let mut connection = TcpStream::connect(&self.address).await.unwrap();
         let request = "GET /api/v1/rules HTTP/1.0\r\n\r\n";
@@ -323,7 +322,7 @@ impl Prometheus {
         answer["data"]["groups"][0]["rules"].as_array().unwrap().clone()
     }
 
-    /// Asks until the answer has so many series.
+    /// Repeats the query until it returns at least `count` series.
     async fn await_series(&self, query: &str, count: usize) {
         let deadline = Instant::now() + Duration::from_secs(60);
         loop {
@@ -337,12 +336,12 @@ impl Prometheus {
     }
 }
 
-/// What dashboards show only when something is wrong or rare.
+/// Dashboard queries that contain one of these have data only after failures or with a cloud provider.
 const QUIET: &[&str] =
     &["failures_total", "outcome!=", "code!=", "novacron_rented", "novacron_cloud"];
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_prometheus_takes_it_and_answers() {
+async fn a_prometheus_server_evaluates_the_dashboards_and_rules() {
     if !has_prometheus() {
         return;
     }
@@ -352,22 +351,22 @@ async fn a_prometheus_takes_it_and_answers() {
     let directory = tempfile::tempdir().unwrap();
     let prometheus = Prometheus::start(&lab, directory.path());
     prometheus.await_series(r#"up{job="novacron"} == 1"#, 3).await;
-    // What happens after the first look has a rate.
+    // Only activity after the first scrape has a rate.
     work(&lab).await;
-    // The leader's word of both followers, by their names.
+    // The leader exports one series for each follower.
     prometheus.await_series("novacron_raft_follower_lag_entries", 2).await;
     let migrated = "sum(migration_duration_seconds_count) > 0";
     prometheus.await_series(migrated, 1).await;
     for query in dashboards() {
         let quiet = QUIET.iter().any(|part| query.contains(part));
         if quiet {
-            // It is understood.
+            // Only checks that the query is valid.
             prometheus.ask(&query).await;
         } else {
             prometheus.await_series(&query, 1).await;
         }
     }
-    // One look that came late makes a rule pending; slow and full disks are the machine's own.
+    // One late scrape can make a rule pending, so the check is retried. The disk rules depend on the test machine.
     const OF_THE_MACHINE: [&str; 2] = ["NovaCronSlowDisk", "NovaCronDiskFilling"];
     let is_well = |rule: &Value| {
         let is_ours = OF_THE_MACHINE.iter().all(|name| rule["name"] != *name);

@@ -1,4 +1,4 @@
-//! Migrations between simulated hosts: where they go, how they wait, how they are undone.
+//! Migrations between simulated hosts: targets, queueing, cancellation and drains.
 
 use std::time::Duration;
 
@@ -59,7 +59,7 @@ pub async fn cancel(client: &Client, operation: &str) -> Result<v1::Outcome, Err
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn guests_move_wait_and_are_called_back() {
+async fn migrations_run_queue_and_can_be_cancelled() {
     let lab = Lab::start(3, 3, 0).await;
     lab.await_voters(3).await;
     lab.image("tiny").await;
@@ -69,7 +69,7 @@ async fn guests_move_wait_and_are_called_back() {
         done(&client, &outcome).await;
     }
 
-    // To the host that was named, and to any other.
+    // Migrates to a named host, then to any other.
     let from = get(&client, "vm0").await.unwrap();
     let to = ["host-0001", "host-0002"].into_iter().find(|host| *host != from.host).unwrap();
     let outcome = migrate(&client, "vm0", to, 0).await.unwrap();
@@ -84,7 +84,7 @@ async fn guests_move_wait_and_are_called_back() {
     assert_eq!(done(&client, &outcome).await.status, "done");
     assert_ne!(get(&client, "vm0").await.unwrap().host, to);
 
-    // What cannot be.
+    // Invalid requests.
     let here = get(&client, "vm0").await.unwrap().host;
     let refused = migrate(&client, "vm0", &here, 0).await.unwrap_err();
     assert_eq!(refused.reason(), "HOST_UNFIT", "{refused}");
@@ -99,7 +99,7 @@ async fn guests_move_wait_and_are_called_back() {
     let refused = migrate(&client, "vm0", "", 101).await.unwrap_err();
     assert_eq!(refused.violations()[0].0, "priority", "{refused}");
 
-    // Without a slot they wait; the higher priority goes first, then the older.
+    // Without workers, migrations queue. They run by priority, then by age.
     set(&client, "migrations-workers", 0).await;
     let mut waiting = Vec::new();
     for (vm, priority) in [("vm0", 0), ("vm1", 5), ("vm2", 9), ("vm3", 5)] {
@@ -124,7 +124,7 @@ async fn guests_move_wait_and_are_called_back() {
     let order: Vec<&str> = order.iter().map(|operation| operation.vm.as_str()).collect();
     assert_eq!(order, ["vm2", "vm1", "vm3"]);
 
-    // Where no host can take it, it says why, and can be called back.
+    // If no host fits, the operation says why and can be cancelled.
     let big = v1::VmSpec { memory_mib: 700_000, ..spec() };
     let outcome = create(&client, "big", big.clone()).await.unwrap();
     done(&client, &outcome).await;
@@ -152,7 +152,7 @@ async fn guests_move_wait_and_are_called_back() {
     lab.cluster.stop().await;
 }
 
-/// Cordons, drains or uncordons a host.
+/// Cordons, drains, restores or uncordons a host.
 pub async fn schedule(client: &Client, host: &str, verb: &str) -> v1::Outcome {
     let mutation = client.mutation().await.unwrap();
     let request = v1::ScheduleHostRequest { mutation, host: host.to_owned() };
@@ -186,7 +186,7 @@ async fn fates(client: &Client, name: &str) -> Vec<(String, String)> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_drained_host_is_left_by_all_that_can_leave() {
+async fn drain_moves_every_vm_that_can_migrate() {
     let lab = Lab::start(3, 3, 0).await;
     lab.await_voters(3).await;
     lab.image("tiny").await;
@@ -229,7 +229,7 @@ async fn a_drained_host_is_left_by_all_that_can_leave() {
         assert_ne!(vm.host, name);
     }
 
-    // Nobody comes to it, not even who may go nowhere else.
+    // A pinned VM cannot migrate, so the drain ends only when it is deleted.
     let refused = migrate(&client, "pinned", "", 0).await.unwrap_err();
     assert_eq!(refused.reason(), "VM_STATE", "{refused}");
     let delete = v1::DeleteVmRequest {
@@ -246,7 +246,7 @@ async fn a_drained_host_is_left_by_all_that_can_leave() {
     done(&client, &outcome).await;
     assert_ne!(get(&client, "late").await.unwrap().host, name);
 
-    // Those come home that left, but for one that was moved by hand since.
+    // A restore brings back the VMs that left, except one that was migrated manually since.
     let moved = residents.pop().unwrap();
     let outcome = migrate(&client, &moved, "", 0).await.unwrap();
     assert_eq!(done(&client, &outcome).await.status, "done");
@@ -261,12 +261,12 @@ async fn a_drained_host_is_left_by_all_that_can_leave() {
     let again = schedule(&client, name, "restore").await;
     assert_eq!(done(&client, &again).await.message, "no VM is to come back to it");
 
-    // Who has just come leaves again, stopped or not: only who failed to leave waits before it tries again.
+    // A VM that has just returned leaves again at once, even if stopped. Only a failed evacuation causes a delay.
     let stopped = act(&client, Kind::Stop, &residents[0], "").await.unwrap();
     assert_eq!(done(&client, &stopped).await.status, "done");
     let pause = Duration::from_millis(limit::EVACUATION_PAUSE_MS);
     let drain = schedule(&client, name, "drain").await;
-    // Who waited after it had come back would not have left by then.
+    // If the delay applied after a return, the drain would miss this timeout.
     let within = pause.saturating_sub(restored.elapsed()).max(pause / 2);
     let drained = client.wait(&drain.operation, within, |_| ()).await.unwrap();
     assert_eq!(drained.status, "done");

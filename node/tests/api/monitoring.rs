@@ -1,4 +1,4 @@
-//! What VMs and hosts use: measured where they are, and told by every node.
+//! Resource usage of VMs and hosts: measured on each host, and readable through every node.
 
 use std::time::{Duration, Instant};
 
@@ -35,7 +35,7 @@ async fn series(client: &Client, vm: &str) -> v1::Series {
     call.await.unwrap()
 }
 
-/// The same, of all nodes: one that is slow to answer is named, and asked again.
+/// Like `series`, but retries until all nodes have responded.
 async fn whole_series(client: &Client, vm: &str) -> v1::Series {
     let begun = Instant::now();
     loop {
@@ -64,7 +64,7 @@ fn check(samples: &[v1::Sample]) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn every_node_tells_what_vms_and_hosts_use() {
+async fn every_node_serves_the_usage_of_vms_and_hosts() {
     let mut lab = Lab::start(3, 3, 0).await;
     lab.await_voters(3).await;
     lab.image("tiny").await;
@@ -73,7 +73,7 @@ async fn every_node_tells_what_vms_and_hosts_use() {
     assert_eq!(done(&all, &made).await.status, "done");
     let first = get(&all, "web").await.unwrap().host;
     until("a sample", async || use_of_vms(&all).await.uses.len() == 1).await;
-    // Each node by itself.
+    // Queries each node separately.
     for endpoint in &lab.cluster.access.endpoints {
         let mut access = lab.cluster.access.clone();
         access.endpoints = vec![endpoint.clone()];
@@ -103,7 +103,7 @@ async fn every_node_tells_what_vms_and_hosts_use() {
         check(&series.samples);
     }
 
-    // It moves, and its past with it.
+    // After a migration the series still has the earlier samples.
     let past = whole_series(&all, "web").await.samples.last().unwrap().at;
     let to = (1..=3).map(|number| format!("host-{number:04}")).find(|host| *host != first);
     let moved = act(&all, Kind::Migrate, "web", &to.clone().unwrap()).await.unwrap();
@@ -119,7 +119,7 @@ async fn every_node_tells_what_vms_and_hosts_use() {
     assert!(times.is_sorted_by(|one, other| one < other), "each time once: {times:?}");
     assert!(both.samples.last().unwrap().at > past);
 
-    // A node that does not answer is named.
+    // The response names an unreachable node.
     let number = |host: &str| host.rsplit('-').next().unwrap().parse::<usize>().unwrap() - 1;
     let lost = number(&first) % 3;
     lab.cluster.stop_node(lost).await;

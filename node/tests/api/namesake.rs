@@ -1,4 +1,4 @@
-//! Whoever gets the name of a project that is gone learns nothing of what was in it.
+//! A new project with the name of a deleted one sees none of its history.
 
 use client::v1::{
     self, events_client::EventsClient, operations_client::OperationsClient,
@@ -12,7 +12,7 @@ use crate::{
 
 const NAME: &str = "radon";
 
-/// All that a member of the project is told of the past.
+/// The events and operations that a new member of the project can list.
 async fn told(lab: &Lab, credential: &str) -> String {
     let (member, _) = lab.client_in(NAME, "operator", credential).await;
     let events = member.call(v1::ListEventsRequest::default(), async |channel, request| {
@@ -25,7 +25,7 @@ async fn told(lab: &Lab, credential: &str) -> String {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_namesake_inherits_no_history() {
+async fn recreated_project_inherits_no_history() {
     let lab = Lab::start(1, 1, 0).await;
     let admin = lab.client();
     lab.image(NAME).await;

@@ -1,4 +1,4 @@
-//! What `init` and `join` leave on a machine.
+//! The configuration and access files that `init` and `join` write.
 
 use std::process::Command;
 

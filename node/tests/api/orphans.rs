@@ -1,5 +1,5 @@
-//! Whose disks are on a host, and what becomes of those that are nobody's: none is removed, and no guest ended, that
-//! somebody may want.
+//! Ownership of a host's disks, and orphaned disks. The cluster never deletes disks or kills guests that a user may
+//! still need.
 
 use std::{
     path::{Path, PathBuf},
@@ -30,14 +30,14 @@ use crate::{
 /// A machine whose disks outlive its node.
 #[derive(Clone)]
 struct Machine {
-    /// Where they lie, by the host's number.
+    /// The directory of the disks, with a subdirectory for each host.
     at: PathBuf,
-    /// What the configuration says, when it is not what it said first.
+    /// Overrides the host's id and name, as an edited configuration would.
     called: Option<(HostId, &'static str)>,
     driver: Option<Arc<Simulator>>,
 }
 
-/// What a test changes between two starts of a node.
+/// Shared, so that a test can change the machine between two starts of a node.
 type Machines = Arc<Mutex<Machine>>;
 
 fn machines(at: &Path) -> Machines {
@@ -65,7 +65,7 @@ async fn lab(machines: &Machines, nodes: usize) -> Lab {
     lab
 }
 
-/// Starts a VM; the answer is its id.
+/// Creates a running VM and returns its id.
 async fn start(client: &Client, name: &str, spec: v1::VmSpec) -> VmId {
     let outcome = create(client, name, spec).await.unwrap();
     assert_eq!(done(client, &outcome).await.status, "done");
@@ -78,7 +78,7 @@ async fn restart(lab: &mut Lab, machines: &Machines, change: impl FnOnce(&mut Ma
     lab.cluster.start_node(0).await.unwrap();
 }
 
-/// How often a guest was let execute on a host, and whether it does now.
+/// How often the guest was started or resumed on the first host, and whether it executes now.
 fn executed(at: &Path, vm: VmId) -> (usize, bool) {
     let records = simulator::records(&at.join("host-0001/v")).unwrap();
     let all = records.get(&vm).map(|record| record.executions.clone()).unwrap_or_default();
@@ -102,9 +102,9 @@ async fn delete(client: &Client, orphan: &v1::Orphan, end_guest: bool) -> Result
     call.await.map(drop)
 }
 
-/// The cluster is founded anew beside the disks of the one before, or a machine comes from another cluster.
+/// A new cluster is created on the disks of an old one, or a machine comes from another cluster.
 #[tokio::test(flavor = "multi_thread")]
-async fn what_another_cluster_left_is_kept() {
+async fn disks_and_guests_of_another_cluster_are_kept() {
     let (old, new) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     let lab_before = lab(&machines(old.path()), 1).await;
     let vm = start(&lab_before.client(), "web", spec()).await;
@@ -117,7 +117,7 @@ async fn what_another_cluster_left_is_kept() {
     await_host(&client, "host-0001", |host| host.status == "lost").await;
     assert_eq!(executed(old.path(), vm), (1, true), "its guest was touched");
 
-    // Somebody says that they are to be this cluster's.
+    // An admin assigns the disks to this cluster.
     let driver = machines.lock().unwrap().driver.clone().unwrap();
     let Ownership::Marked(owner) = driver.inventory().await.unwrap().ownership else {
         panic!("nobody owns it")
@@ -127,7 +127,7 @@ async fn what_another_cluster_left_is_kept() {
     let cluster = cluster.split('.').find_map(|part| part.parse().ok()).unwrap();
     driver.own(&Owner { cluster, ..owner }).await.unwrap();
     await_host(&client, "host-0001", |host| host.status == "ready").await;
-    // Longer than it takes until everything is looked over.
+    // Longer than it takes the node to check all instances on the host.
     tokio::time::sleep(Duration::from_secs(2)).await;
     assert_eq!(executed(old.path(), vm), (1, true), "its guest was touched");
     let found = orphans(&client, "host-0001").await;
@@ -141,9 +141,9 @@ async fn what_another_cluster_left_is_kept() {
     lab.cluster.stop().await;
 }
 
-/// A file system that is not mounted, a host that was renamed, a machine that was replaced.
+/// Covers an unmounted file system, a renamed host and a replaced machine.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_host_is_known_by_its_disks() {
+async fn host_is_refused_unless_it_has_its_own_disks() {
     let (disks, empty) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     let machines = machines(disks.path());
     let mut lab = lab(&machines, 1).await;
@@ -159,12 +159,12 @@ async fn a_host_is_known_by_its_disks() {
     await_host(&client, "host-0001", |host| host.status == "ready").await;
     assert_eq!(executed(disks.path(), vm), (1, true));
 
-    // Under its new name it would be a host without VMs, and they without a host.
+    // A host with a new id must not take over the disks: its VMs belong to the old id.
     let other = HostId::from_untyped_uuid(Uuid::now_v7());
     restart(&mut lab, &machines, |machine| machine.called = Some((other, "renamed"))).await;
     await_host(&client, "host-0001", |host| host.status == "lost").await;
     assert_eq!(executed(disks.path(), vm), (1, true));
-    // It takes over who it was, as `novacron node adopt-host` has it.
+    // It takes its old id under the new name, as with `novacron node adopt-host`.
     restart(&mut lab, &machines, |machine| machine.called = Some((known, "renamed"))).await;
     await_host(&client, &known.to_string(), |host| host.name == "renamed").await;
     let web = get(&client, "web").await.unwrap();
@@ -173,7 +173,7 @@ async fn a_host_is_known_by_its_disks() {
     lab.cluster.stop().await;
 }
 
-/// A VM that was made anew elsewhere has left what its guest wrote.
+/// When a VM is rebuilt on another host, its old disks are kept as orphans.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_failover_leaves_the_old_disks() {
     let disks = tempfile::tempdir().unwrap();

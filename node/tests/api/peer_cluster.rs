@@ -1,4 +1,4 @@
-//! Another cluster as a cloud: each of its VMs is a machine that is rented, once.
+//! Another NovaCron cluster as a cloud provider: each rented machine is one VM there.
 
 use std::{collections::BTreeMap, io::Cursor, sync::Arc, time::Duration};
 
@@ -25,7 +25,7 @@ use crate::{
 
 const PROJECT: &str = "red";
 
-/// The cluster as a cloud, for whoever has this credential.
+/// Opens the cluster as a cloud, with this credential.
 fn open(lab: &Lab, bearer: &str, region: &str) -> Arc<dyn Cloud> {
     let access = &lab.cluster.access;
     let file = json!({
@@ -85,7 +85,7 @@ async fn allow_vms(client: &Client, vms: u64) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_vm_there_is_a_machine_here() {
+async fn vms_of_a_peer_cluster_behave_as_rented_machines() {
     let lab = Lab::start(1, 2, 0).await;
     lab.image("tiny").await;
     create_project(&lab.client()).await;
@@ -100,7 +100,7 @@ async fn a_vm_there_is_a_machine_here() {
     let elsewhere = ClusterId::from_untyped_uuid(Uuid::from_u128(1));
     assert!(cloud::expect_other_cluster(&account, elsewhere).is_ok());
 
-    // One machine for a key, also for a caller whose first request the cluster does not know.
+    // A key gets only one machine, even if another credential repeats the request.
     let web = wanted(1);
     let id = cloud.create(&web).await.unwrap().id;
     assert_eq!(cloud.create(&web).await.unwrap().id, id);
@@ -118,7 +118,7 @@ async fn a_vm_there_is_a_machine_here() {
     await_state(&*cloud, &id, State::Running).await;
     assert_eq!(cloud.machine(&id).await.unwrap().machine, "2x2048");
 
-    // Deleted by its id, by its key alone, and once more.
+    // Deletes one machine by id and one by key, then repeats both deletions.
     let db = wanted(2);
     let second = cloud.create(&db).await.unwrap().id;
     cloud.delete(&web.key, Some(&id)).await.unwrap();
@@ -128,7 +128,7 @@ async fn a_vm_there_is_a_machine_here() {
         cloud.delete(&key, Some(id)).await.unwrap();
         cloud.delete(&key, None).await.unwrap();
     }
-    // A key has had its machine.
+    // A key whose machine was deleted gets no new one.
     let again = cloud.create(&web).await.unwrap().id;
     assert_eq!(cloud.machine(&again).await.unwrap_err().kind, ErrorKind::NotFound);
     assert_eq!(cloud.machines().await.unwrap(), []);
@@ -136,7 +136,7 @@ async fn a_vm_there_is_a_machine_here() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_project_there_conforms() {
+async fn peer_cluster_passes_the_conformance_suite() {
     let lab = Lab::start(1, 1, 0).await;
     lab.image("tiny").await;
     create_project(&lab.client()).await;
@@ -171,9 +171,9 @@ async fn a_disk_is_uploaded_once_for_a_project() {
     assert_eq!(cut.kind, ErrorKind::Transient, "{cut}");
     let image = upload(&*cloud, &bytes).await.unwrap();
     assert_eq!(image, format!("debian-{}", &sha256.to_string()[..8]));
-    // It is there, and nothing is read.
+    // The image exists already, so the content is not read.
     assert_eq!(upload(&*cloud, b"").await.unwrap(), image);
-    // Another project has none of it, though an admin sees it.
+    // Another project must upload its own copy, although an admin can see the first.
     let admin = open(&lab, &lab.cluster.access.bearer, "default");
     assert_eq!(upload(&*admin, b"").await.unwrap_err().kind, ErrorKind::Transient);
     assert_eq!(upload(&*admin, &bytes).await.unwrap(), image);
@@ -200,7 +200,7 @@ async fn a_refusal_says_what_to_do() {
         assert!(refused.message.contains(words), "{refused}");
     }
 
-    // Without its project nothing is said to be gone.
+    // Without access to the project, the error is `Auth` and never `NotFound`.
     let closed = open(&lab, &operator, "default");
     let nobody = Uuid::from_u128(1).to_string();
     assert_eq!(closed.machine(&nobody).await.unwrap_err().kind, ErrorKind::Auth);

@@ -1,4 +1,4 @@
-//! Where VMs go by rules about hosts and about each other, and what a plan says of it before.
+//! Placement by host labels and affinity rules, and plans that predict it.
 
 use client::{Client, Error, v1};
 use v1::{hosts_client::HostsClient, vms_client::VmsClient};
@@ -49,7 +49,7 @@ async fn plan(client: &Client, vms: Vec<(&str, v1::VmSpec)>) -> Result<Vec<Strin
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_plan_says_what_comes_and_it_comes() {
+async fn plan_predicts_placements_and_updates() {
     let lab = Lab::start(1, 3, 0).await;
     lab.image("tiny").await;
     let client = lab.client();
@@ -87,7 +87,7 @@ async fn a_plan_says_what_comes_and_it_comes() {
     for (name, host) in [("db1", "host-0001"), ("db2", "host-0003"), ("db3", "")] {
         assert_eq!(get(&client, name).await.unwrap().host, host, "{name}");
     }
-    // What is there is compared, and what would be refused is said.
+    // A plan compares existing VMs with the wanted specs, and reports refusals.
     let bigger = v1::VmSpec { memory_mib: 128, labels: labels("data"), ..db.clone() };
     let other = v1::VmSpec { image: "other".to_owned(), ..db.clone() };
     let bad = v1::VmSpec {
@@ -107,9 +107,9 @@ async fn a_plan_says_what_comes_and_it_comes() {
     lab.cluster.stop().await;
 }
 
-/// What a file does not mention is not taken from a VM.
+/// Fields that a manifest omits keep their values.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_manifest_changes_what_it_mentions() {
+async fn manifest_changes_only_the_fields_that_it_has() {
     let lab = Lab::start(1, 1, 0).await;
     lab.image("tiny").await;
     let here = tempfile::tempdir().unwrap();
@@ -127,7 +127,7 @@ async fn a_manifest_changes_what_it_mentions() {
     assert_eq!(done(&client, &made).await.status, "done");
     let old = get(&client, "web").await.unwrap().spec.unwrap();
 
-    // A command, the spec in its file, and what it says.
+    // A command, the spec in its manifest, and a part of its output.
     let table = [
         ("apply", "{image: tiny}", "VM web: unchanged"),
         ("plan", "{memoryMib: 128}", "memory_mib 64 → 128; takes effect when the VM is rebooted"),

@@ -1,5 +1,5 @@
-//! Probes: whatever becomes of the question to a host's driver, each ends with an answer or says that there
-//! is none, and what was called off stays so, whatever comes late.
+//! Injects faults into probes of hosts' drivers. Each probe ends with a response or reports that there is none, and a
+//! late response does not change a cancelled probe.
 
 use std::sync::Arc;
 
@@ -14,14 +14,14 @@ use crate::{
     tally::Tally,
 };
 
-/// Questions after which a driver counts as one that does not answer.
+/// The number of failed calls after which a probe is stuck.
 const TRIES: usize = 3;
-/// One for each trial of the largest round, and the first.
+/// One host for each trial of the largest round, plus the healthy one.
 const HOSTS: usize = 18;
-/// It is asked with each of the others, and always answers.
+/// The healthy host, which is probed together with each of the others.
 const WELL: usize = 0;
 
-/// A probe of two hosts; of the one, the question numbered `at` is struck, and those before it failed.
+/// A probe of `host` and the healthy host. On `host`, call `at` gets the fault and all earlier calls fail.
 struct Trial {
     host: String,
     at: usize,
@@ -54,7 +54,7 @@ async fn retry(client: &Client, operation: &str) -> v1::Outcome {
     call.await.unwrap()
 }
 
-/// The part of a probe that is of this host.
+/// The probe's child operation for this host.
 async fn part_of(client: &Client, operation: &str, host: &str) -> v1::Operation {
     let filter = format!("parent={operation} AND host={host}");
     let page = Some(v1::Page { filter, ..Default::default() });
@@ -72,7 +72,7 @@ pub async fn strike(tally: &Arc<Tally>) {
     for number in 0..HOSTS {
         await_host(&stage.client, &host_name(number), |host| host.fencing == "guard").await;
     }
-    // Each question struck in each way, or never answered.
+    // Injects each fault, including a hang, into each call.
     stage.script.hold();
     let mut faults = FAULTS.to_vec();
     faults.push(Fault::Holds);
@@ -83,7 +83,7 @@ pub async fn strike(tally: &Arc<Tally>) {
     .await;
     stage.script.release();
 
-    // Called off while it is asked. The answer comes late, and nobody asks again.
+    // Cancels during a call, whose response then arrives late.
     stage.script.hold();
     let asked = all(trials(1, &[Fault::Holds]), async |(number, at, fault)| {
         let trial = ask(&stage, number, at, fault).await;
@@ -95,8 +95,8 @@ pub async fn strike(tally: &Arc<Tally>) {
     stage.script.release();
     all(asked, async |trial| check_off(&stage, &trial).await).await;
 
-    // The leader is lost while hosts of others are asked; the host, for a moment and for longer than its
-    // lease.
+    // Loses the leader while another node's hosts are probed. Then loses the probed hosts: briefly, and for longer than
+    // their lease.
     let leader = stage.lab.leader().await;
     lose(&mut stage, leader, (leader + 1) % NODES, "leader lost").await;
     lose(&mut stage, (leader + 1) % NODES, (leader + 1) % NODES, "host lost (on)").await;
@@ -121,7 +121,7 @@ fn note(stage: &Stage, trial: &Trial, way: &str) {
     stage.tally.note("probe", format!("{call}-{}", trial.at + 1), way);
 }
 
-/// It has its answer, or says that there is none; then it has one when it is asked again.
+/// Checks that the probe is done, or that it is stuck with a reason and succeeds when retried.
 async fn check(stage: &Stage, trial: &Trial) {
     let Trial { host, at, fault, operation } = trial;
     let what = format!("probe of {host} at question {at} {fault:?}");
@@ -147,13 +147,13 @@ async fn check(stage: &Stage, trial: &Trial) {
     }
     let well = part_of(&stage.client, operation, &host_name(WELL)).await;
     assert_eq!((&*well.status, well.failures), ("done", 0), "{what}: {well:?}");
-    // One that panics has not answered, and is asked again. A host that takes its lease up anew asks too.
+    // A call that panics is repeated. A host that gets a new lease also makes this call, so there may be more.
     let more = usize::from(is_failure || *fault == Fault::Panics);
     assert!(stage.script.calls(host).len() > at + more, "{what}");
     note(stage, trial, &format!("{fault:?}"));
 }
 
-/// It was called off, stays so although the answer came, and the host answers the next.
+/// Checks that the probe stays cancelled after the late response, and that the next probe succeeds.
 async fn check_off(stage: &Stage, trial: &Trial) {
     let Trial { host, at, operation, .. } = trial;
     let next = probe(&stage.client, vec![host.clone()]).await.operation;
@@ -168,7 +168,7 @@ async fn check_off(stage: &Stage, trial: &Trial) {
     note(stage, trial, "called off, None");
 }
 
-/// A node is lost while hosts of one are asked.
+/// Loses node `lost` while hosts of node `asked_of` are probed.
 async fn lose(stage: &mut Stage, lost: usize, asked_of: usize, way: &str) {
     stage.lab.await_voters(NODES).await;
     stage.script.hold();

@@ -31,7 +31,7 @@ async fn manifest_then_option_then_variable_choose_the_project() {
     vms.sort_unstable();
     assert_eq!(vms, ["blue,256 MiB", "default,64 MiB", "green,128 MiB", "red,128 MiB"]);
 
-    // The credential of the whole cluster has the same name, and stays.
+    // The cluster-wide credential with the same name is not revoked.
     for line in ["credential create ci", "credential revoke ci"] {
         assert_eq!(in_red(line).code, Some(0), "{line}");
     }
@@ -42,7 +42,7 @@ async fn manifest_then_option_then_variable_choose_the_project() {
 /// `reference::the_commands_are_documented` keeps the page equal to `--help`.
 #[test]
 fn every_project_option_reads_the_variable() {
-    // Their option narrows something that belongs to the whole cluster, which a variable must not do unnoticed.
+    // In these commands the option restricts a cluster-wide object, which a variable must not do silently.
     const EXCEPTIONS: [&str; 4] =
         ["migration-policy set", "login", "alert-rule set", "silence set"];
     let page =

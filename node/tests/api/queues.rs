@@ -1,4 +1,4 @@
-//! A thousand operations of all classes, while actors die and leaders go.
+//! A thousand operations of all classes, while actors are killed and leaders restart.
 
 use std::{
     collections::BTreeMap,
@@ -40,7 +40,7 @@ async fn probe(client: &Client, class: &str) -> Result<v1::Outcome, Error> {
     call.await
 }
 
-/// Asks until the VM is free, as a person would; the answer is the operation.
+/// Retries the request while the VM is busy. Returns the operation, or `None` if the VM's state does not allow it.
 async fn ask(client: &Client, kind: Kind, vm: &str) -> Option<String> {
     const PATIENCE: Duration = Duration::from_secs(60);
     let begun = Instant::now();
@@ -50,21 +50,21 @@ async fn ask(client: &Client, kind: Kind, vm: &str) -> Option<String> {
             Err(error) if error.reason() == "VM_BUSY" && begun.elapsed() < PATIENCE => {
                 tokio::time::sleep(Duration::from_millis(50)).await;
             }
-            // A guest that is on its way down and up does not reboot, and so on.
+            // For example, a guest that is restarting cannot be rebooted.
             Err(error) if error.reason() == "VM_STATE" => return None,
             Err(error) => panic!("{kind:?} of {vm}: {error}"),
         }
     }
 }
 
-/// Where an operation is in the queue of its class.
+/// An operation's position in the queue of its class.
 fn turn(operation: &Operation) -> (u64, Revision, OperationId) {
     let handicap = u64::from(limit::PRIORITY_MAX - operation.priority);
     (operation.accepted_ms + handicap * limit::PRIORITY_POINT_MS, operation.accepted, operation.id)
 }
 
-/// Goes through the whole history: whoever got a worker was before everybody who went on waiting. The answer
-/// is how many got one after waiting, and the longest wait by lease time, milliseconds.
+/// Checks over all events that every operation that got a worker was ahead of all that kept waiting. Returns how many
+/// got one after waiting, and the longest wait in ms of lease time.
 fn judge(state: &State, class: Class) -> (usize, u64) {
     let mut waiting: BTreeMap<OperationId, (Arc<Operation>, u64)> = BTreeMap::new();
     let (mut count, mut longest_ms) = (0, 0);
@@ -87,7 +87,7 @@ fn judge(state: &State, class: Class) -> (usize, u64) {
             }
         }
         count += admitted.len();
-        // Cutting power waits for nobody.
+        // Urgent operations, such as a kill, skip the queue.
         admitted.retain(|row| !row.kind.definition().is_urgent);
         let last = admitted.iter().map(|row| turn(row)).max();
         let next = waiting.values().map(|(row, _)| turn(row)).min();
@@ -98,7 +98,7 @@ fn judge(state: &State, class: Class) -> (usize, u64) {
     (count, longest_ms)
 }
 
-/// `OPERATIONS=…` for more than in a hurry.
+/// Set `OPERATIONS` for a longer run.
 #[tokio::test(flavor = "multi_thread")]
 async fn every_operation_ends_although_workers_and_leaders_die() {
     let many: usize = std::env::var("OPERATIONS").map_or(1_000, |text| text.parse().unwrap());
@@ -106,7 +106,7 @@ async fn every_operation_ends_although_workers_and_leaders_die() {
     lab.await_voters(3).await;
     lab.image("tiny").await;
     let client = lab.client();
-    // Few workers, so that there are queues.
+    // Few workers, so that operations queue.
     for class in Class::ALL {
         set(&client, class.workers().definition().name, 3).await;
         set(&client, class.workers_max().definition().name, 6).await;
@@ -116,7 +116,7 @@ async fn every_operation_ends_although_workers_and_leaders_die() {
     let killer = tokio::spawn(kill_about(lab.clone(), over.clone()));
 
     let begun = Instant::now();
-    // Each VM goes through six operations; each probe has a part for each of nine hosts.
+    // Each VM goes through about six operations. Each probe has a child for each of the nine hosts.
     let (vms, probes) = (many / 9, many / 40);
     let lives = all((0..vms).collect(), async |n: usize| {
         let vm = format!("vm{n:04}");
@@ -160,7 +160,7 @@ async fn every_operation_ends_although_workers_and_leaders_die() {
         "{all} operations in {took:.1?}; {actors} actors and {leaders} leaders died; {ends:?}"
     );
     for class in Class::ALL {
-        // A migration gets its worker with its host: whose host is busy is passed over.
+        // Migrations may run out of order, because one whose host is busy is skipped.
         let (count, longest_ms) = match class {
             Class::Migrations => continue,
             Class::VmOperations | Class::MonitoringAlerts | Class::CostAnalysis => {
@@ -177,7 +177,7 @@ async fn every_operation_ends_although_workers_and_leaders_die() {
     lab.cluster.stop().await;
 }
 
-/// Kills an actor now and then, and the leader at times; the answer is how many of each.
+/// Kills an actor every 400 ms and restarts the leader every 12th time. Returns both counts.
 async fn kill_about(lab: Arc<Mutex<Lab>>, over: Arc<AtomicBool>) -> (u32, u32) {
     let (mut actors, mut leaders) = (0, 0);
     let mut round = 0;

@@ -1,5 +1,5 @@
-//! The reference pages in docs/ are rendered from the program itself: `--help`, the OpenAPI document, the reasons of
-//! refusals, the limits, the settings. `make snapshots` writes them; every test here has `reference` in its path for that.
+//! Renders the reference pages in docs/ from the program: `--help`, the OpenAPI document, error reasons, limits and
+//! settings. `make snapshots` writes them, and selects these tests by the `reference` in their path.
 
 mod api;
 mod errors;
@@ -27,7 +27,7 @@ fn path(page: &str) -> std::path::PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs").join(page)
 }
 
-/// Checks that a page of docs/ is what was rendered; with `UPDATE=1`, writes it.
+/// Checks that a page in docs/ equals `rendered`. With `UPDATE=1`, writes the page first.
 fn check(page: &str, rendered: &str) {
     if std::env::var_os("UPDATE").is_some() {
         std::fs::write(path(page), rendered).unwrap();
@@ -36,7 +36,7 @@ fn check(page: &str, rendered: &str) {
     assert!(written == rendered, "docs/{page} is stale; run `make snapshots` and review it");
 }
 
-/// The same for the one part of a page that is rendered: what stands between these two lines. The rest is written by hand.
+/// Like `check`, for the part of a page between the two markers. The rest is written by hand.
 fn check_part(page: &str, rendered: &str) {
     const BEGIN: &str = "<!-- Rendered by `make snapshots` from here -->\n";
     const END: &str = "<!-- to here -->\n";
@@ -142,7 +142,7 @@ fn help(command: &[&str]) -> String {
 }
 
 #[test]
-fn who_has_read_enough_is_told_nothing_more() {
+fn closed_stdout_is_not_an_error() {
     for command in [&["version"][..], &["completion", "bash"]] {
         let (reader, writer) = std::io::pipe().unwrap();
         drop(reader);

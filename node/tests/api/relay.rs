@@ -1,5 +1,4 @@
-//! Websockets to guests: whom a ticket lets in, that bytes go both ways through whichever node, and how people are told why a
-//! connection has ended.
+//! WebSockets to guests' consoles and screens: tickets, relaying through any node, and close reasons.
 
 use std::{
     collections::BTreeMap,
@@ -34,17 +33,16 @@ use crate::{
 };
 
 const PATIENCE: Duration = Duration::from_secs(60);
-/// The node that is asked: it drives one of two hosts.
+/// The node that the client connects to. It drives one of the two hosts.
 const NODE: usize = 1;
 
 type Socket = WebSocketStream<TlsStream<TcpStream>>;
 
-/// A cluster of two nodes with a host each, whose guests have consoles and screens that say their name and then repeat what
-/// they are told.
+/// Two nodes with one host each. Their guests' consoles and screens send their name and then echo their input.
 struct House {
     lab: Lab,
     directory: TempDir,
-    /// Which guests go on, by name.
+    /// By VM name. Sending `false` ends the guest's connections.
     guests: BTreeMap<&'static str, watch::Sender<bool>>,
 }
 
@@ -79,7 +77,7 @@ impl House {
         self.guests.insert(vm, lives);
     }
 
-    /// Asks the node for a ticket, with this credential.
+    /// Requests a ticket with this credential.
     async fn ask(&self, bearer: &str, vm: &str, to: &str) -> (u16, Value) {
         let path = format!("/v1/projects/default/vms/{vm}:ticket");
         let body = Some(json!({"to": to}));
@@ -94,7 +92,7 @@ impl House {
         answer["ticket"].as_str().unwrap().to_owned()
     }
 
-    /// Uses a ticket as a page from `origin` does; or the status with which that is refused.
+    /// Opens a WebSocket with a ticket, as a page from `origin` would. The error is the HTTP status.
     async fn connect(&self, node: usize, ticket: &str, origin: &str) -> Result<Socket, u16> {
         let address = &self.lab.cluster.access.endpoints[node];
         let uri = format!("wss://{address}/v1/relay?ticket={ticket}");
@@ -113,7 +111,7 @@ impl House {
         }
     }
 
-    /// The program on a machine that has access.
+    /// A `novacron` command with access to the cluster.
     fn command(&self, line: &str) -> Command {
         let access = self.directory.path().join("access.json");
         std::fs::write(&access, serde_json::to_vec(&self.lab.cluster.access).unwrap()).unwrap();
@@ -123,7 +121,7 @@ impl House {
         command
     }
 
-    /// The same for what goes on until it is ended, with the address that it prints.
+    /// Starts a long-running command. Returns the process and the address that it prints.
     async fn serve(&self, line: &str) -> (Child, String) {
         let mut command = tokio::process::Command::from(self.command(line));
         let mut child = command.stdout(Stdio::piped()).kill_on_drop(true).spawn().unwrap();
@@ -135,7 +133,7 @@ impl House {
         (child, String::from_utf8(said).unwrap().trim().to_owned())
     }
 
-    /// Connects to a guest, which says who it is.
+    /// Connects to a guest's console or screen and checks its greeting.
     async fn enter(&self, vm: &str, to: &str) -> Socket {
         let mut socket = self.connect(NODE, &self.ticket(vm, to).await, "").await.unwrap();
         assert_eq!(hear(&mut socket).await, Ok(format!("{to} of {vm}")));
@@ -143,7 +141,7 @@ impl House {
     }
 }
 
-/// A guest's end of a console or screen, for as long as it lives.
+/// Serves the guest's side of a console or screen until `lives` is false.
 async fn answer(listener: UnixListener, name: String, lives: watch::Receiver<bool>) {
     while let Ok((mut guest, _)) = listener.accept().await {
         let (name, mut lives) = (name.clone(), lives.clone());
@@ -158,7 +156,7 @@ async fn answer(listener: UnixListener, name: String, lives: watch::Receiver<boo
     }
 }
 
-/// The next thing that is said; or the code and the reason with which the websocket is closed.
+/// The next message, or the code and reason with which the WebSocket was closed.
 async fn hear(
     socket: &mut WebSocketStream<impl AsyncRead + AsyncWrite + Unpin>,
 ) -> Result<String, (u16, String)> {
@@ -183,11 +181,11 @@ async fn hear(
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_ticket_leads_to_one_guest_once() {
+async fn ticket_opens_one_connection_to_one_guest() {
     let house = House::open().await;
     let own = format!("https://{}", house.lab.cluster.access.endpoints[NODE]);
 
-    // Bytes go both ways, to the guest and the part of it that the ticket is for, whichever node drives its host.
+    // Bytes flow both ways to the ticket's console or screen, whichever node drives the host.
     for (vm, to) in [("near", "console"), ("near", "screen"), ("far", "console"), ("far", "screen")]
     {
         let mut socket = house.enter(vm, to).await;
@@ -195,15 +193,15 @@ async fn a_ticket_leads_to_one_guest_once() {
             socket.send(Message::binary(said.as_bytes().to_vec())).await.unwrap();
             assert_eq!(hear(&mut socket).await, Ok(said.to_owned()), "{to} of {vm}");
         }
-        // A console is for one person, a screen for several.
+        // A console allows one connection, a screen several.
         let mut second = house.connect(NODE, &house.ticket(vm, to).await, "").await.unwrap();
         let busy = (1011, "somebody else is attached to the console".to_owned());
         let expected = if to == "console" { Err(busy) } else { Ok(format!("{to} of {vm}")) };
         assert_eq!(hear(&mut second).await, expected);
     }
 
-    // Where a ticket is used, by a page from where, and the status of the refusal. What a stranger's page or another node
-    // was refused is still good afterwards.
+    // The node, the ticket, the page's origin, and the error status. An attempt from another origin or at another node
+    // does not use up the ticket.
     let ticket = house.ticket("near", "screen").await;
     let (ticket, own) = (ticket.as_str(), own.as_str());
     for (node, ticket, origin, expected) in [
@@ -219,7 +217,7 @@ async fn a_ticket_leads_to_one_guest_once() {
         assert_eq!(refused, expected, "{ticket:?} at {node} from {origin:?}");
     }
 
-    // Who asks for a ticket, to what, and what is answered.
+    // The credential, the VM, the kind of connection, and the expected status.
     let theirs = house.lab.client_as("operator", "doer").await.1;
     let viewers = house.lab.client_as("viewer", "looker").await.1;
     project(&house.lab.client(), "blue").await;
@@ -246,7 +244,7 @@ async fn a_ticket_leads_to_one_guest_once() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn people_are_told_why_a_connection_ended() {
+async fn close_frame_says_why_the_connection_ended() {
     let house = House::open().await;
     let client = house.lab.client();
 
@@ -266,7 +264,7 @@ async fn people_are_told_why_a_connection_ended() {
     let mut ended = house.enter("near", "console").await;
     let begun = migrate(&client, "far", "host-0002", 0).await.unwrap();
     assert_eq!(done(&client, &begun).await.status, "done");
-    // The node has heard of it when it answers.
+    // After this read, the node has applied the migration.
     let path = "/v1/projects/default/vms/far";
     assert_eq!(rest_as(&house.lab, bearer, Method::GET, path, None).await.1["host"], "host-0002");
     for lives in house.guests.values() {
@@ -278,7 +276,7 @@ async fn people_are_told_why_a_connection_ended() {
     house.lab.cluster.stop().await;
 }
 
-/// `vm screen` is a way from a port of the machine to the guest, for as many viewers as come.
+/// `vm screen` forwards a local port to the guest's screen, for any number of viewers.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_viewer_reaches_a_screen_at_a_port() {
     let house = House::open().await;
@@ -301,9 +299,9 @@ async fn a_viewer_reaches_a_screen_at_a_port() {
     house.lab.cluster.stop().await;
 }
 
-/// `novacron dashboard` passes on what a page says to a guest.
+/// `novacron dashboard` forwards a page's WebSocket to a guest.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_page_on_this_machine_reaches_a_guest() {
+async fn dashboard_command_forwards_websockets() {
     let house = House::open().await;
     let (mut dashboard, address) = house.serve("dashboard --print").await;
     let host = address.strip_prefix("http://").unwrap().split('/').next().unwrap();
@@ -319,7 +317,7 @@ async fn a_page_on_this_machine_reaches_a_guest() {
     let mut answer = String::new();
     tcp.read_to_string(&mut answer).await.unwrap();
     let answer: Value = serde_json::from_str(&answer[answer.find('{').unwrap()..]).unwrap();
-    // What a page of another address was refused is still good afterwards.
+    // An attempt from another origin does not use up the ticket.
     for (origin, is_own) in
         [("http://elsewhere".to_owned(), false), (format!("http://{host}"), true)]
     {

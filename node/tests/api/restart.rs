@@ -1,4 +1,4 @@
-//! A node is restarted while its machine, its guests and the host's lease live on.
+//! Restarts a node while its machine, its guests and the host's lease continue.
 
 use std::{
     sync::{Arc, Mutex, OnceLock},
@@ -42,7 +42,7 @@ async fn restart_applies_the_name_and_size_of_a_host() {
     let client = lab.client();
     done(&client, &create(&client, "web", spec()).await.unwrap()).await;
     let instance = get(&client, "web").await.unwrap().instance;
-    // An edit, and the name and memory that the cluster has afterwards. It refuses the last one.
+    // An edit, and the host's name and memory afterwards. The cluster refuses the last edit.
     let cases: [(Edit, &str, u64); 4] = [
         (|host| host.offered = Box::new(|_| SIZE), "host-0001", 9_000),
         (
@@ -94,7 +94,7 @@ async fn absence_ends_when_the_node_is_back() {
         let store = &lab.cluster.daemons[0].as_ref().unwrap().store;
         let begun = Instant::now();
         while store.view().state.leases.values().any(|lease| lease.absence.is_some()) {
-            // Without the node's help it would end after 135 s.
+            // If the node did not end the absence, it would last 135 s.
             assert!(begun.elapsed() < Duration::from_secs(60), "guard: {has_guard}");
             tokio::time::sleep(Duration::from_millis(100)).await;
         }

@@ -1,4 +1,4 @@
-//! What viewers do not read: that a guest's first words to itself hold secrets is nobody's fault.
+//! Viewers cannot read user data or console logs, which often contain secrets.
 
 use client::{Client, v1};
 use tonic::Code;
@@ -38,7 +38,7 @@ async fn viewers_read_no_secrets() {
         assert_eq!((one.name.as_str(), format!("{one:?}").contains(SECRET)), ("web", may));
         let all = found(who, String::new()).await;
         assert_eq!((all.len(), format!("{all:?}").contains(SECRET)), (1, may));
-        // Nor is it found by asking for it.
+        // A filter must not reveal the secret either.
         let sought = found(who, format!("spec.userData:{SECRET}")).await;
         assert_eq!(!sought.is_empty(), may);
         let call = who.call(v1::ListEventsRequest::default(), async |channel, request| {
@@ -47,14 +47,14 @@ async fn viewers_read_no_secrets() {
         let events = call.await.unwrap().events;
         assert!(events.iter().flat_map(|event| &event.changes).any(|change| change.vm.is_some()));
         assert_eq!(format!("{events:?}").contains(SECRET), may);
-        // Who has access is for admins to know.
+        // Only admins see events about credentials.
         let request =
             v1::ListEventsRequest { kinds: vec!["credential".to_owned()], ..Default::default() };
         let access = who.call(request, async |channel, request| {
             EventsClient::new(channel).list_events(request).await
         });
         assert_eq!(!access.await.unwrap().events.is_empty(), is_admin);
-        // Whole events go another way than those of which a part is wanted.
+        // Unfiltered and filtered watches use different code paths.
         for kinds in [vec!["vm".to_owned()], Vec::new()] {
             let since_revision = outcome.revision - 1;
             let request = v1::WatchRequest { since_revision, kinds, ..Default::default() };

@@ -1,5 +1,5 @@
-//! Drivers that do what a script says with the calls of one VM, or with the questions to one host: fail,
-//! lose an answer, call twice, panic, stand still. What is below them is the simulator.
+//! A driver that wraps the simulator and injects scripted faults into the calls for one VM or one host: errors, lost
+//! responses, duplicate calls, panics and hangs.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -28,44 +28,44 @@ use drivers::{
 };
 use tokio::sync::{broadcast, watch};
 
-/// What becomes of a call.
+/// The fault to inject into a call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Fault {
-    /// Nothing in particular.
+    /// The call runs normally.
     None,
-    /// It fails before it does anything, in a way that may pass.
+    /// The call fails with a transient error and has no effect.
     Fails,
-    /// It does what it should, and the answer is lost.
+    /// The call takes effect, but its response is lost.
     AnswerLost,
-    /// It is made twice, and so is every later one.
+    /// This call and all later ones run twice.
     Twice,
-    /// Who made it panics.
+    /// The calling task panics.
     Panics,
-    /// It does not return before it may.
+    /// The call blocks from [`Script::hold`] until [`Script::release`].
     Holds,
 }
 
-/// What is to happen to one VM's calls, or to one host's questions.
+/// The faults for the calls of one VM, or for the inventory calls of one host.
 struct Plan {
-    /// Which call is struck, counted from 0.
+    /// The index of the call that gets `fault`, from 0.
     at: usize,
     fault: Fault,
-    /// What becomes of those before it.
+    /// The fault for all earlier calls.
     before: Fault,
-    /// One more that is.
+    /// The index and fault of one more call.
     next: Option<(usize, Fault)>,
-    /// Their names.
+    /// The names of the calls so far.
     calls: Vec<String>,
 }
 
-/// The scripts of all hosts.
+/// The fault plans, shared by the drivers of all hosts.
 pub struct Script {
     plans: Mutex<BTreeMap<String, Plan>>,
     names: Mutex<BTreeMap<VmId, String>>,
-    /// The drivers that are below, by host; a host that starts again has a new one.
+    /// The wrapped drivers, by host. A restarted host has a new one.
     below: Mutex<BTreeMap<String, Arc<dyn Driver>>>,
     open: watch::Sender<bool>,
-    /// Where the consoles and screens of guests are, if they have any: `VM.console` and `VM.screen`.
+    /// The directory of the sockets `VM.console` and `VM.screen`, if guests have them.
     sockets: Option<PathBuf>,
     /// Whether the drivers list `disks` in `lacks`.
     pub lacks_disks: AtomicBool,
@@ -87,7 +87,7 @@ impl Script {
         })
     }
 
-    /// Puts a scripted driver over a host's own.
+    /// Wraps the host's driver in a scripted one.
     pub fn wrap(self: &Arc<Script>, host: &mut LocalHost) {
         let below = host.driver.clone();
         self.below.lock().unwrap().insert(host.name.to_string(), below.clone());
@@ -95,35 +95,35 @@ impl Script {
         host.driver = Arc::new(Scripted { script: self.clone(), host: name, below });
     }
 
-    /// From now on the VM's calls are counted, and the one numbered `at` is struck.
+    /// Starts counting the VM's calls, and injects the fault into call `at`.
     pub fn arm(&self, vm: &str, at: usize, fault: Fault) {
         self.arm_after(vm, at, fault, Fault::None);
     }
 
-    /// The same for a VM, or for what a host is asked, and the calls before it are struck too.
+    /// Like `arm`, for a VM or a host, and injects `before` into all earlier calls.
     pub fn arm_after(&self, whose: &str, at: usize, fault: Fault, before: Fault) {
         let plan = Plan { at, fault, before, next: None, calls: Vec::new() };
         self.plans.lock().unwrap().insert(whose.to_owned(), plan);
     }
 
-    /// The next call of a VM that is being struck is struck too.
+    /// Also injects this fault into the next call of an armed VM.
     pub fn add(&self, vm: &str, fault: Fault) {
         if let Some(plan) = self.plans.lock().unwrap().get_mut(vm) {
             plan.next = Some((plan.calls.len(), fault));
         }
     }
 
-    /// The calls since then.
+    /// The VM's calls since it was armed.
     pub fn calls(&self, vm: &str) -> Vec<String> {
         self.plans.lock().unwrap().get(vm).map(|plan| plan.calls.clone()).unwrap_or_default()
     }
 
-    /// The call that was struck, once it was.
+    /// The name of the call that got the fault; `None` until it is made.
     pub fn struck(&self, vm: &str) -> Option<String> {
         self.plans.lock().unwrap().get(vm).and_then(|plan| plan.calls.get(plan.at).cloned())
     }
 
-    /// Calls that are held stand still, until [`Script::release`].
+    /// Blocks calls with [`Fault::Holds`] until [`Script::release`].
     pub fn hold(&self) {
         self.open.send_replace(false);
     }
@@ -137,12 +137,12 @@ impl Script {
         self.open.send_replace(true);
     }
 
-    /// A host is off: nothing is on it.
+    /// Marks a host as powered off, so that `instances` ignores it.
     pub fn forget(&self, host: &str) {
         self.below.lock().unwrap().remove(host);
     }
 
-    /// What hosts really have of a VM.
+    /// The VM's actual state on each host that has it.
     pub async fn instances(&self, vm: &str) -> BTreeMap<String, Observed> {
         let names = self.names.lock().unwrap().clone();
         let ids = names.into_iter().filter(|(_, name)| name == vm).map(|(id, _)| id);
@@ -159,7 +159,7 @@ impl Script {
         instances
     }
 
-    /// Notes a VM's call; the answer is what becomes of it.
+    /// Records a VM's call and returns the fault to inject.
     fn strike(&self, vm: VmId, call: Call) -> Fault {
         let name = self.names.lock().unwrap().get(&vm).cloned();
         let call = format!("{call:?}").to_lowercase();
@@ -192,7 +192,6 @@ impl Script {
 
 struct Scripted {
     script: Arc<Script>,
-    /// Its name.
     host: String,
     below: Arc<dyn Driver>,
 }
@@ -207,7 +206,7 @@ impl Scripted {
     }
 }
 
-/// Makes a VM's call as the script wants it.
+/// Makes a VM's call with the scripted fault.
 macro_rules! call {
     ($self:ident, $vm:expr, $call:expr, $make:expr) => {
         become_of!($self, $self.script.strike($vm, $call), $call, $make)
@@ -229,7 +228,7 @@ macro_rules! become_of {
                 let _ = $make.await;
                 $make.await
             }
-            // As panic!, but that nobody prints a backtrace: there are a hundred of them.
+            // Unlike `panic!`, this prints no backtrace. A test has about a hundred of these.
             Fault::Panics => std::panic::resume_unwind(Box::new("it was to panic")),
             Fault::Holds => {
                 $self.script.wait().await;
@@ -402,7 +401,7 @@ impl Migration for Scripted {
     }
 }
 
-/// Waits until something is so.
+/// Polls until the condition holds. Panics after 90 s.
 pub async fn until(what: &str, mut is_so: impl AsyncFnMut() -> bool) {
     const PATIENCE: Duration = Duration::from_secs(90);
     let begun = Instant::now();

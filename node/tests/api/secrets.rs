@@ -1,4 +1,4 @@
-//! Secrets: whatever leaves the cluster has none, and a backup opens with the recovery key alone.
+//! Secrets never appear in responses, logs or files, and the recovery key alone opens those in a backup.
 
 use std::{
     io::Write,
@@ -17,7 +17,7 @@ use v1::{
 
 use crate::harness::Lab;
 
-/// Stands in a provider's credentials, and may be seen nowhere.
+/// The provider's credentials, which must not appear anywhere in plain text.
 const MARKER: &str = "planted-4c1dd5";
 
 #[derive(Parser)]
@@ -26,7 +26,7 @@ struct Cli {
     common: cli::Common,
 }
 
-/// What this process logs.
+/// Captures this process's log output.
 #[derive(Clone, Default)]
 struct Log(Arc<Mutex<Vec<u8>>>);
 
@@ -69,7 +69,7 @@ pub async fn create_provider(client: &Client, name: &str) -> Result<v1::Outcome,
     create.await
 }
 
-/// Everything that the cluster tells of its secrets.
+/// All API responses that could contain a secret.
 async fn told(client: &Client) -> Vec<(&'static str, String)> {
     let key = client.call(v1::GetDataKeyRequest::default(), async |channel, request| {
         SecretsClient::new(channel).get_data_key(request).await
@@ -93,7 +93,7 @@ async fn told(client: &Client) -> Vec<(&'static str, String)> {
     ]
 }
 
-/// Every file below a directory.
+/// Reads all files under a directory, recursively.
 fn files(directory: &Path, all: &mut Vec<(String, Vec<u8>)>) {
     for entry in std::fs::read_dir(directory).unwrap().flatten() {
         let path = entry.path();
@@ -106,7 +106,7 @@ fn files(directory: &Path, all: &mut Vec<(String, Vec<u8>)>) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_secret_is_seen_nowhere() {
+async fn secret_never_appears_in_plain_text() {
     let log = Log::default();
     let writer = log.clone();
     let logs = tracing_subscriber::fmt().with_max_level(tracing::Level::DEBUG);
@@ -149,7 +149,7 @@ async fn a_secret_is_seen_nowhere() {
         }
     }
 
-    // It was there all the time: who has the recovery key of the backup finds it.
+    // The secret is in the backup, sealed: the current recovery key opens it.
     let sealer = Sealer::new(&Authority::create("another").unwrap());
     assert_eq!(sealer.status(&state), "locked");
     assert!(sealer.unlock(&state, &first).is_err());

@@ -1,4 +1,4 @@
-//! Joining: every way it can fail names its cause.
+//! Every failure to join a cluster reports its cause.
 
 use client::v1::{self, tokens_client::TokensClient};
 use domain::name::Name;
@@ -39,32 +39,32 @@ async fn a_failed_join_names_its_cause() {
     };
 
     check(join_as("a", "nonsense").await, "this is no join token");
-    // Expired, with a hint at the clocks.
+    // An expired token. The error suggests comparing the clocks.
     let short = token("", 1).await;
     tokio::time::sleep(std::time::Duration::from_millis(1_100)).await;
     check(join_as("a", &short).await, "expired");
     check(join_as("a", &short).await, "compare the clocks of both machines");
-    // Scoped to another name.
+    // A token for another node name.
     check(join_as("a", &token("b", 60).await).await, "for a node named b, not a");
-    // Unknown here.
+    // A token that the cluster does not know.
     let mut unknown = JoinSecret::parse(&token("", 60).await).unwrap();
     unknown.secret = "another".to_owned();
     check(join_as("a", &unknown.to_string()).await, "does not know the join token");
-    // Another cluster answers.
+    // A token of another cluster.
     let mut other = JoinSecret::parse(&token("", 60).await).unwrap();
     other.pin = domain::id::Digest::sha256(b"another authority");
     check(join_as("a", &other.to_string()).await, "belongs to another cluster");
-    // Nobody answers.
+    // No node responds.
     let mut nobody = JoinSecret::parse(&token("", 60).await).unwrap();
     nobody.addresses = vec!["127.0.0.1:9".to_owned()];
     check(join_as("a", &nobody.to_string()).await, "no node of the cluster could be asked");
 
     let good = token("", 60).await;
-    // A host has its name already. That burns no token.
+    // The host's name is taken. This does not use up the token.
     let taken = join_with("host-0001", "a", &good).await;
     check(taken, "a host named host-0001 exists already, driven by n1");
 
-    // It works, once; the same machine may ask again, another may not.
+    // The token works for one machine. That machine may retry, but another is refused.
     assert_eq!(join_as("a", &good).await.unwrap().as_str(), "dev");
     assert_eq!(join_as("a", &good).await.unwrap().as_str(), "dev");
     finish(&directory.path().join("a")).unwrap();

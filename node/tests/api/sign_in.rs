@@ -1,4 +1,4 @@
-//! People sign in at an identity provider, in a browser and on the command line, and are who that says they are.
+//! Sign-in through an identity provider, in a browser and with the CLI, and emergency access.
 
 use std::{path::Path, process::Stdio};
 
@@ -17,14 +17,14 @@ use crate::{
     secrets::create_key,
 };
 
-/// A cluster with an issuer, and roles for a group and a person of it.
+/// A cluster with an issuer, and roles for two of its groups and one user.
 async fn start() -> (Lab, Provider) {
     let lab = Lab::start(2, 1, 0).await;
     lab.await_voters(2).await;
     let provider = Provider::start().await;
     create_key(&lab.client(), 0).await.unwrap();
     let issuer = json!({
-        // One slash too many is in nobody's way.
+        // A trailing slash is tolerated.
         "name": "corp", "url": format!("{}/", provider.url), "clientId": "novacron", "clientSecret": SECRET,
     });
     let member = |who: &str, name: &str, role: &str, project: &str| json!({"issuer": "corp", who: name, "role": role, "project": project});
@@ -41,7 +41,7 @@ async fn start() -> (Lab, Provider) {
     (lab, provider)
 }
 
-/// Begins to sign a browser in, at the first node: where it is sent, and its cookie.
+/// Begins a browser sign-in at the first node. Returns the redirect URL and the cookie header.
 async fn begin(lab: &Lab, project: &str) -> (String, String) {
     let body = json!({"issuer": "corp", "origin": "https://n1:7400", "project": project});
     let answer = whole(lab, 0, (Method::POST, "/v1/session:begin"), "", Some(body)).await;
@@ -50,7 +50,7 @@ async fn begin(lab: &Lab, project: &str) -> (String, String) {
     (answer.json()["url"].as_str().unwrap().to_owned(), format!("cookie: {cookie}\r\n"))
 }
 
-/// Has the browser come back to the other node.
+/// Finishes the sign-in at the second node.
 async fn finish(lab: &Lab, cookie: &str, back: &Value) -> Answer {
     let call = (Method::POST, "/v1/session:finish");
     whole(lab, 1, call, cookie, Some(back.clone())).await
@@ -63,7 +63,7 @@ async fn a_browser_signs_in_and_has_the_role_of_a_member() {
     assert_eq!(named, json!({"issuers": ["corp"]}));
 
     let mut session = String::new();
-    // What the token says, the project that was chosen, the status, and a part of the answer.
+    // The token's claims, the chosen project, the status, and a part of the response.
     for (claims, project, status, part) in [
         (json!({"sub": "7"}), "", 200, r#""project":"default""#),
         (json!({"sub": "7", "groups": ["red-team"]}), "", 400, "choose one of default, red"),
@@ -81,11 +81,11 @@ async fn a_browser_signs_in_and_has_the_role_of_a_member() {
         assert_eq!(answer.status, status, "{claims}: {text}");
         assert!(text.contains(part), "{claims}: {text}");
         answer.header("set-cookie").split(';').next().unwrap().clone_into(&mut session);
-        // The provider takes a code once.
+        // A code works only once.
         assert_eq!(finish(&lab, &cookie, &back).await.status, 401);
     }
 
-    // Who comes back without the cookie, or with that of another sign-in, did not begin here.
+    // A callback without the cookie, or with that of another sign-in, is refused.
     let (url, cookie) = begin(&lab, "").await;
     let (_, other) = begin(&lab, "").await;
     let back = provider.let_in(&url, json!({"sub": "7"}));
@@ -94,7 +94,7 @@ async fn a_browser_signs_in_and_has_the_role_of_a_member() {
     }
     assert_eq!(finish(&lab, &cookie, &back).await.status, 200);
 
-    // A new key is asked for, but not by every token with one that nobody knows.
+    // Fetching keys is rate-limited, so not every token with an unknown key triggers it.
     let asked = provider.keys_asked();
     provider.replace_key();
     for _ in 0..2 {
@@ -105,7 +105,7 @@ async fn a_browser_signs_in_and_has_the_role_of_a_member() {
     }
     assert_eq!(provider.keys_asked(), asked);
 
-    // Whoever is signed in stays so without the provider, and is signed out without a role.
+    // A session survives an outage of the provider, and ends when its role is removed.
     provider.end();
     let own = format!("cookie: {session}\r\n");
     let get = || whole(&lab, 0, (Method::GET, "/v1/session"), &own, None);
@@ -116,7 +116,7 @@ async fn a_browser_signs_in_and_has_the_role_of_a_member() {
     lab.cluster.stop().await;
 }
 
-/// Runs a command; whether it works, and what it says to people.
+/// Runs a command. Returns whether it succeeded, and its stderr.
 async fn run(access: &Path, line: &str) -> (bool, String) {
     let output = command(access, line).output().await.unwrap();
     (output.status.success(), String::from_utf8(output.stderr).unwrap())
@@ -137,7 +137,7 @@ async fn a_command_line_signs_in_and_out() {
     std::fs::write(&admin, serde_json::to_vec(&lab.cluster.access).unwrap()).unwrap();
     let write = format!("issuer access {}", people.display());
     assert!(run(&admin, &write).await.0);
-    // A credential that cannot be had again is not overwritten.
+    // `login` does not overwrite a credential that could not be recovered.
     let (works, said) = run(&admin, "login").await;
     assert!(!works && said.contains("novacron issuer access"), "{said}");
 
@@ -146,7 +146,7 @@ async fn a_command_line_signs_in_and_out() {
     let mut said = BufReader::new(login.stderr.take().unwrap()).lines();
     let first = said.next_line().await.unwrap().unwrap();
     assert!(first.contains("https://id.example/device") && first.contains("ABCD-EFGH"), "{first}");
-    // The command goes on asking.
+    // The command keeps polling after a failed request.
     provider.miss_one();
     provider.confirm(json!({"sub": "7", "groups": ["red-team"], "preferred_username": "Ann"}));
     assert!(login.wait().await.unwrap().success());
@@ -181,7 +181,7 @@ async fn root_on_a_node_gets_in_for_an_hour() {
     let ask = format!("node emergency-access --config {file} --access-out {out} --reason away");
     let (works, said) = run(directory.path(), &ask).await;
     assert!(works, "{said}");
-    // It replaces no access file.
+    // It does not overwrite an existing access file.
     let (works, said) = run(directory.path(), &ask).await;
     assert!(!works && said.contains("exists already"), "{said}");
     let output = command(Path::new(&out.to_string()), "credential list -o json").output().await;

@@ -1,4 +1,4 @@
-//! Where operations are tried: a cluster of simulated hosts whose drivers do what a script says.
+//! A cluster of simulated hosts with scripted drivers, for fault injection.
 
 use std::{
     sync::Arc,
@@ -16,7 +16,7 @@ use crate::{
     tally::Tally,
 };
 
-/// How a VM is at an end: its phase, and how many instances it has.
+/// A VM's expected phase and number of instances.
 pub type Picture = (&'static str, usize);
 
 pub const GONE: Picture = ("gone", 0);
@@ -25,7 +25,7 @@ pub const STOPPED: Picture = ("stopped", 1);
 pub const PAUSED: Picture = ("paused", 1);
 
 pub const FAULTS: [Fault; 4] = [Fault::Fails, Fault::AnswerLost, Fault::Twice, Fault::Panics];
-/// Nodes of a stage; a host is driven by the one of its number.
+/// The number of nodes. Host `n` is driven by node `n % NODES`.
 pub const NODES: usize = 3;
 pub const PATIENCE: Duration = Duration::from_secs(90);
 
@@ -59,7 +59,7 @@ impl Stage {
         Stage { lab, client, script, tally: tally.clone() }
     }
 
-    /// Lets instances come to some of these hosts only.
+    /// Uncordons the hosts that `is_open` accepts, and cordons the rest.
     pub async fn open(&self, hosts: &[String], is_open: impl Fn(&str) -> bool) {
         let verbs = hosts.iter().map(|host| (host, is_open(host))).collect();
         all(verbs, async |(host, is_open)| {
@@ -69,7 +69,7 @@ impl Stage {
         .await;
     }
 
-    /// Waits until a VM is as it is to be, in the cluster and on the hosts, and where it may be.
+    /// Waits until the cluster's state and the hosts both match `expected`, on a host that `may_be_on` accepts.
     pub async fn await_vm(
         &self,
         vm: &str,
@@ -98,7 +98,7 @@ impl Stage {
     }
 }
 
-/// All at one time.
+/// Runs `make` for all items, 64 at a time, and returns the results in order.
 pub async fn all<T, F: Future>(items: Vec<T>, make: impl Fn(T) -> F) -> Vec<F::Output> {
     stream::iter(items).map(make).buffered(64).collect().await
 }

@@ -1,28 +1,28 @@
-//! What was struck, and how: the harness's table, kinds × calls × faults.
+//! Counts the injected faults by kind of operation, call and fault.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
     sync::Mutex,
 };
 
-/// How often an operation ended well although a call of it was struck.
+/// How often an operation ended correctly despite a fault, by kind, call and fault.
 #[derive(Default)]
 pub struct Tally(Mutex<BTreeMap<(&'static str, String, String), u32>>);
 
 impl Tally {
-    /// A call of an operation was struck in this way, and its end was one of those that may be.
+    /// Records that an operation ended correctly with this fault in this call.
     pub fn note(&self, kind: &'static str, call: String, way: &str) {
         *self.0.lock().unwrap().entry((kind, call, way.to_owned())).or_default() += 1;
     }
 
-    /// The calls of a kind that were struck in this way.
+    /// The calls of a kind that got this fault.
     pub fn struck(&self, kind: &str, way: &str) -> BTreeSet<String> {
         let hits = self.0.lock().unwrap();
         let struck = hits.keys().filter(|(of, _, how)| *of == kind && how == way);
         struck.map(|(_, call, _)| call.clone()).collect()
     }
 
-    /// What has rows.
+    /// The kinds that have at least one entry.
     pub fn kinds(&self) -> BTreeSet<&'static str> {
         self.0.lock().unwrap().keys().map(|(kind, ..)| *kind).collect()
     }

@@ -20,7 +20,7 @@ async fn new_vms_avoid_the_host_of_a_dead_leader() {
     let dead = host_name(leader);
     await_host(&client, &dead, |host| host.status == "ready").await;
     lab.cluster.stop_node(leader).await;
-    // The status calls the node unreachable seconds before its lease looks old.
+    // The status shows the node as unreachable seconds before its lease looks stale.
     let begun = Instant::now();
     loop {
         let seen = cluster(&client, false).await;

@@ -1,4 +1,4 @@
-//! Hosts that are lost while drains and restores are under way.
+//! Loses hosts during drains and restores.
 
 use domain::operation::Kind;
 
@@ -10,12 +10,12 @@ use crate::{
 };
 
 impl Drains {
-    /// A node and its hosts are lost while calls are held: hosts that are left, hosts that are come to, and,
-    /// with the leader, neither.
+    /// Loses a node and its hosts while calls are held. Depending on the trial, that is the source, the target, or only
+    /// the leader.
     pub(super) async fn lose(&mut self, steps: &[(Kind, usize)], lost: usize, lapses: bool) {
         self.stage.lab.await_voters(NODES).await;
         let ways: &[&str] = if lapses { &["from", "to"] } else { &["from", "to", "neither"] };
-        // Which hosts of a trial are lost: its own, or the refuges that it uses.
+        // Whether a trial loses its own host, or the hosts in `REFUGES` that it uses.
         let own = |kind, way| (kind == Kind::Drain) == (way == "from") && way != "neither";
         let away = |kind, way| (kind == Kind::Drain) == (way == "to") && way != "neither";
         let mut hosts: [Vec<usize>; 2] = [Vec::new(), Vec::new()];

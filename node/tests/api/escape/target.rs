@@ -1,4 +1,4 @@
-//! Requests that name an object wherever they can.
+//! Builds requests that name a target object in every possible field.
 
 use prost_reflect::{FieldDescriptor, Kind, MessageDescriptor, OneofDescriptor};
 use serde_json::{Map, Value, json};
@@ -13,11 +13,11 @@ const PLAIN_TEXTS: &str = "\
     regions remove run_policy scopes secret severity sha256 signal signing_request since state \
     store_id summary test ticket until upload url user_data when_silent";
 
-/// What requests name.
+/// The project and objects that a request names.
 #[derive(Clone, Debug)]
 pub(super) struct Target {
     pub(super) project: &'static str,
-    /// The VM, image, operation and credential that are named, in this order.
+    /// The names or ids of the VM, image, operation and credential, in this order.
     pub(super) objects: [String; 4],
 }
 
@@ -40,7 +40,7 @@ impl Target {
             "name" | "lock" | "rule" | "volume" | "snapshot" | "alert_rule"
             | "migration_policy" | "silence" | "host" | "node" | "orphan" | "provider"
             | "token" | "setting" | "pool" | "issuer" | "user" | "domain" => text(vm),
-            // Who looks for it finds nothing.
+            // A search must not find it either.
             "q" => text(vm),
             "role" => text("viewer"),
             "to" => text("console"),
@@ -57,14 +57,14 @@ impl Target {
         }
     }
 
-    /// A message that names it wherever it can name something. Changes are only tried.
+    /// A message that names the target in every possible field. Changes are dry runs.
     pub(super) fn message(&self, of: &MessageDescriptor) -> Value {
         let mut fields = Map::new();
         for field in of.fields() {
             let is_choice = field.containing_oneof().is_some_and(|one| !one.is_synthetic());
             let value = match (field.name(), field.kind()) {
                 _ if is_choice => None,
-                // Whoever names a host or a pool is refused for that alone.
+                // A request that names a host or a pool would be refused for that reason alone.
                 ("host", _) if of.name() == "VmSpec" => None,
                 ("pool", _) if of.name() != "GetPoolRequest" => None,
                 ("mutation", _) => Some(json!({"validateOnly": true})),
@@ -79,7 +79,7 @@ impl Target {
         Value::Object(fields)
     }
 
-    /// The messages of a stream: one for each choice that there is.
+    /// The messages for a stream: one for each variant of the `oneof`.
     pub(super) fn messages(&self, of: &MessageDescriptor) -> Vec<Value> {
         let is_choice = |one: OneofDescriptor| !one.is_synthetic();
         let choices = of.fields().filter(|field| field.containing_oneof().is_some_and(is_choice));
@@ -93,7 +93,7 @@ impl Target {
         if choices.is_empty() { vec![self.message(of)] } else { choices }
     }
 
-    /// An answer without what the request itself has named.
+    /// The response as text, with the names from the request masked.
     pub(super) fn without_echo(&self, answer: &Answer) -> String {
         let mut text = match answer {
             Answer::Done(answer) => answer.to_string(),

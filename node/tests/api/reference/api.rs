@@ -43,7 +43,7 @@ fn the_api_is_documented() {
     check_part("api.md", &(lines.join("\n") + "\n"));
 }
 
-/// The least role that a call needs, and where it must be held; the .proto files declare it.
+/// The minimum role for a call and its scope, as the .proto files declare them.
 fn role(access: &Value) -> String {
     match (access["role"].as_str().unwrap(), access["scope"].as_str().unwrap()) {
         ("none", _) => "none".to_owned(),
@@ -54,7 +54,7 @@ fn role(access: &Value) -> String {
     }
 }
 
-/// What a property holds.
+/// A property's type, as the page shows it.
 fn kind(property: &Value) -> String {
     let reference = property["$ref"].as_str().or_else(|| property["allOf"][0]["$ref"].as_str());
     if let Some(reference) = reference {

@@ -9,7 +9,7 @@ use tonic::{Code, Status};
 
 use super::check_part;
 
-/// Reasons that do not come from a decision of the cluster, but from the node that answers.
+/// Reasons that come from the responding node, not from the state machine.
 const OF_THE_NODE: [(&str, Code, &str, &str); 15] = [
     (
         "COMPACTED",
@@ -103,7 +103,7 @@ const OF_THE_NODE: [(&str, Code, &str, &str); 15] = [
     ),
 ];
 
-/// Reasons of requests over REST that reach no method.
+/// Reasons for REST requests that fail before they reach a method.
 const OF_REST: [(&str, StatusCode, &str, &str); 3] = [
     (
         "MALFORMED",
@@ -150,22 +150,22 @@ fn every_reason_is_documented() {
     check_part("errors.md", &table);
 }
 
-/// What becomes of a gRPC code over REST and in the command line, and the texts.
+/// A table row: the REST status, gRPC code and CLI exit code, then the texts.
 fn row(code: Code, meaning: &str, remedy: &str) -> String {
     let name = handling::Code::from_i32(code as i32).unwrap();
-    // What is gone is told from a bad request; see node/src/api/rest.rs.
+    // REST returns 410 for this code, to distinguish it from a bad request; see node/src/api/rest.rs.
     let status = if code == Code::OutOfRange { StatusCode::GONE } else { name.to_http_status() };
     let refused = client::Error::Refused(Box::new(Status::new(code, "")));
     let exit = cli::exit_code(&refused.into());
     format!("{} | `{name}` | {exit} | {meaning} | {remedy}", status.as_u16())
 }
 
-/// The reasons that stand in the API's source.
+/// The reasons that appear as string literals in the API's source.
 fn written() -> Vec<String> {
     let sources = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/api");
     let mut found = Vec::new();
     for file in std::fs::read_dir(sources).unwrap().map(|entry| entry.unwrap().path()) {
-        // It has the names of gRPC's codes.
+        // `measure.rs` has the names of gRPC codes, which look like reasons.
         if file.is_dir() || file.ends_with("measure.rs") {
             continue;
         }

@@ -1,5 +1,4 @@
-//! The numbers in docs/limits.md come from the constants and settings that hold them; the words around them are written
-//! by hand.
+//! The numbers in docs/limits.md are rendered from constants and settings. The text around them is written by hand.
 
 use std::collections::BTreeSet;
 
@@ -7,7 +6,7 @@ use domain::{limit, setting::Key};
 
 use super::{check, path};
 
-/// Limits that no user meets: how the cluster paces itself.
+/// Internal timing and batching constants, which the page omits.
 const INTERNAL: [&str; 16] = [
     "ALERTS_LOOK_MS",
     "ALERT_UNTOLD_KEPT_MS",
@@ -27,7 +26,7 @@ const INTERNAL: [&str; 16] = [
     "WORKERS_LOOK_MS",
 ];
 
-/// What a row of the page is called, and its limit.
+/// The label and the limit of each row of the page.
 fn rows() -> Vec<(&'static str, String)> {
     vec![
         ("VMs", count(limit::VMS_MAX)),
@@ -212,7 +211,7 @@ fn count(number: impl TryInto<u64>) -> String {
     }
 }
 
-/// In the largest unit of which it is a whole number.
+/// Formats a number in the largest unit that divides it.
 fn whole(number: u64, units: &[(u64, &str)]) -> String {
     let unit = units.iter().find(|(unit, _)| number >= *unit && number.is_multiple_of(*unit));
     let (unit, name) = unit.unwrap_or(&(1, ""));
@@ -243,7 +242,7 @@ fn range(least: String, most: String) -> String {
     format!("{least} to {most}")
 }
 
-/// A setting: its default, its name, its bounds.
+/// Formats a setting's default, name and bounds.
 fn set(key: Key) -> String {
     let setting = key.definition();
     let value = |value: u64| match setting.name {

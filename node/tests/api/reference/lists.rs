@@ -1,4 +1,4 @@
-//! Comments in .proto files that list the values of a field list all of them, in their order.
+//! A comment in a .proto file that lists a field's values must list all of them, in order.
 
 use domain::{
     alert::{AlertState, Severity, Subject, Test, Told},
@@ -19,7 +19,7 @@ fn comments_list_every_value() {
     let classes = Class::ALL.map(Class::as_str);
     let roles = Role::ALL.map(Role::as_str);
     let mut schedules = names::<Schedule>();
-    // Derived: a host that is draining and has no VM left.
+    // A derived value: a draining host that has no VM left.
     schedules.push("drained".to_owned());
     let table = [
         ("Vm.phase", listed(Phase::ALL.map(Phase::as_str))),
@@ -71,14 +71,14 @@ fn listed(values: impl IntoIterator<Item = impl Into<String>>) -> String {
     format!("{} or {last}", values.join(", "))
 }
 
-/// The names of an enum's variants: whoever reads an unknown one is told what there is.
+/// The names of an enum's variants, taken from serde's error about an unknown one.
 fn names<E: DeserializeOwned>() -> Vec<String> {
     let refusal = serde_json::from_str::<E>("\"?\"").err().unwrap().to_string();
     let (_, expected) = refusal.split_once("expected ").unwrap();
     expected.split('`').skip(1).step_by(2).map(str::to_owned).collect()
 }
 
-/// The kinds of objects that change. A change of an instance is shown as one of its VM.
+/// The kinds of objects in events. A change of an instance is shown as a change of its VM.
 fn kinds() -> impl Iterator<Item = &'static str> {
     KINDS.iter().copied().filter(|kind| *kind != Instance::KIND)
 }
