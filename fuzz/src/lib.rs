@@ -1,4 +1,4 @@
-//! What each target begins with: valid samples, which the program itself makes.
+//! The seed corpus of the fuzz targets: valid samples that NovaCron's own code generates.
 #![allow(clippy::expect_used, reason = "a sample that cannot be made ends the run")]
 
 use std::{fs, path::PathBuf};
@@ -16,7 +16,7 @@ use domain::{
 };
 use newtype_uuid::{GenericUuid, TypedUuid, TypedUuidKind};
 
-/// Writes samples to where the environment says.
+/// Writes the samples to the directory in `SAMPLES`, if that variable is set.
 pub fn begin(samples: impl IntoIterator<Item = Vec<u8>>) {
     let Some(directory) = std::env::var_os("SAMPLES").map(PathBuf::from) else { return };
     for (n, sample) in samples.into_iter().enumerate() {
@@ -28,7 +28,7 @@ fn id<K: TypedUuidKind>(n: u128) -> TypedUuid<K> {
     TypedUuid::from_untyped_uuid(uuid::Uuid::from_u128(n))
 }
 
-/// A few commands, and the state that they lead to.
+/// A few encoded commands, and the state after applying them.
 #[must_use]
 pub fn history() -> (Vec<Vec<u8>>, State) {
     let name = |text: &str| Name::new(text).expect("it is a name");

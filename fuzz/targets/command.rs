@@ -1,4 +1,4 @@
-//! Commands as they lie in the log and go between nodes. What was read is written as it was.
+//! Decodes commands as they are stored in the log and sent between nodes. A decoded command must survive a round trip.
 #![no_main]
 
 use domain::{codec, envelope::Envelope};

@@ -1,9 +1,9 @@
-//! cluster.toml, whose problems are told with their lines.
+//! Parses `cluster.toml` and formats its errors with their lines.
 #![no_main]
 
 use novacron::config::Config;
 
-/// As it is in the repository, and with the options that are off there.
+/// The example file, and a copy with its commented-out options enabled.
 fn samples() -> [Vec<u8>; 2] {
     let whole = include_str!("../../cluster.toml");
     let on = whole.lines().map(|line| line.strip_prefix("# ").unwrap_or(line));

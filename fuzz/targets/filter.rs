@@ -1,4 +1,4 @@
-//! Filters and orders of lists.
+//! Parses the filters and sort orders of list requests.
 #![no_main]
 
 const SAMPLES: [&str; 3] =

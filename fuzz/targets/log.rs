@@ -1,4 +1,4 @@
-//! Frames of the log.
+//! Parses frames of the Raft log.
 #![no_main]
 
 use raft_store::fuzzed;

@@ -1,4 +1,4 @@
-//! Heads of uploaded disks.
+//! Parses the headers of uploaded image files.
 #![no_main]
 
 use domain::image::{Part, content};

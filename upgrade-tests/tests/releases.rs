@@ -32,8 +32,8 @@ use random_cluster::RandomCluster;
 
 const STEPS: usize = 600;
 
-/// Runs random histories at each protocol through this release and through another one. Both must have the same hash after
-/// each entry. In the middle of a history the other release restarts from a snapshot of this one.
+/// Runs random histories at each protocol through this release and another one. Both must have the same hash after each
+/// entry. Halfway through a history, the other release restarts from a snapshot of this one.
 macro_rules! check {
     ($other:ident, $protocols:expr) => {
         let seeds = std::env::var("HISTORY_SEEDS").map_or(9, |text| text.parse().unwrap());
@@ -57,7 +57,7 @@ macro_rules! check {
                         entry.envelope.command
                     );
                 }
-                // The second half has rows from before a restore.
+                // For odd seeds, the second half starts from a restored state.
                 if seed % 2 == 1 {
                     cluster.restore();
                 }
