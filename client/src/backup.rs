@@ -8,31 +8,31 @@ use tonic::{Request, Status};
 
 use crate::{Client, Error};
 
-/// Longest time in which nothing comes.
+/// Timeout for each message of the stream.
 const SILENCE_MAX: Duration = Duration::from_secs(60);
 
 /// A backup that was written to a file.
 #[derive(Clone, Debug)]
 pub struct Backup {
-    /// The revision it is of.
+    /// The revision of the state that it contains.
     pub revision: u64,
     /// Its length, bytes.
     pub size_bytes: u64,
 }
 
 impl Client {
-    /// Writes a backup of the cluster's state to a new file, which only its owner reads, and has it on the
-    /// disk. It has checksums of its own. `progress` hears how many bytes are there, and of how many.
+    /// Writes a backup of the cluster's state to a new file with mode 0600, and syncs it. The backup contains its own
+    /// checksums. `progress` receives the bytes written and the total.
     ///
     /// # Errors
-    /// [`Error::Refused`] with what a node said, or when the file cannot be written or is cut.
+    /// [`Error::Refused`] if a node refuses, the file cannot be written or the stream is truncated.
     pub async fn back_up(
         &self,
         path: &Path,
         mut progress: impl FnMut(u64, u64),
     ) -> Result<Backup, Error> {
         let opened = self.call(v1::BackUpRequest {}, async |channel, mut request: Request<_>| {
-            // The deadline is for the answer to begin, not for the stream.
+            // The deadline covers the start of the response, not the whole stream.
             request.metadata_mut().remove("grpc-timeout");
             BackupsClient::new(channel).back_up(request).await
         });

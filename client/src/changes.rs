@@ -22,34 +22,34 @@ use tonic::{Code, Status, Streaming};
 
 use crate::{Client, Error, error::is_worth_another_try, pauses};
 
-/// Changes that are on their way at a time; a node decides as many at a time.
+/// Most changes queued for sending; equal to the number that a node decides concurrently.
 const WINDOW: usize = 256;
-/// What a node takes in one message, bytes.
+/// Largest message that a node accepts, bytes.
 const MESSAGE_BYTES_MAX: usize = 1 << 20;
 
-/// A stream on which changes go, each for whoever asks, as many at a time as there are. It is opened when it is needed,
-/// and anew, on another node, when it broke: a change carries its request id and is sent again.
+/// A stream that carries the changes of many concurrent callers. It opens on first use, and reopens on another node if
+/// it breaks. Changes are then sent again, which their request ids make safe.
 #[derive(Clone)]
 pub struct Changes {
     client: Client,
     open: Arc<Mutex<Option<Open>>>,
 }
 
-/// A stream that is open, as far as is known.
+/// A stream that is not known to have ended.
 #[derive(Clone)]
 struct Open {
-    /// Of the node that is asked.
+    /// Index of the node that the stream goes to.
     number: usize,
     ids: Arc<AtomicU64>,
     sender: mpsc::Sender<v1::MakeChangesRequest>,
     waiting: Waiting,
 }
 
-/// Who waits for an answer; none any more when the stream has ended.
+/// Callers waiting for a response, by message id. `None` once the stream has ended.
 type Waiting = Arc<Mutex<Option<HashMap<u64, oneshot::Sender<Result<Answer, Status>>>>>>;
 
 impl Client {
-    /// A stream for changes.
+    /// Creates a stream for changes. It connects on first use.
     #[must_use]
     pub fn changes(&self) -> Changes {
         Changes { client: self.clone(), open: Arc::default() }
@@ -57,7 +57,7 @@ impl Client {
 }
 
 impl Changes {
-    /// Has one made, and waits until it is decided. The change is to carry a mutation of [`Client::mutation`].
+    /// Sends a change and waits until it is decided. The change must carry a mutation from [`Client::mutation`].
     ///
     /// # Errors
     /// As [`Client::call`].
@@ -115,7 +115,7 @@ impl Changes {
         open.insert(opened).clone()
     }
 
-    /// Another node is asked from now on, unless somebody has seen to that.
+    /// Switches to the next node, unless another caller already has.
     fn give_up(&self, number: usize) {
         let mut open = lock(&self.open);
         if open.as_ref().is_some_and(|open| open.number == number) {
@@ -144,18 +144,18 @@ impl Open {
     }
 }
 
-/// Hands on what comes, and says how it ended.
+/// Delivers responses to the waiting callers, and returns the status that ended the stream.
 async fn hear(mut answers: Streaming<v1::MakeChangesResponse>, waiting: &Waiting) -> Status {
     loop {
         let v1::MakeChangesResponse { id, answer } = match answers.message().await {
             Ok(Some(answer)) => answer,
             Ok(None) => return Status::unavailable("the stream of changes ended"),
-            // What came of those without an answer is not known, whatever it broke of.
+            // Whatever broke the stream, the outcome of pending changes is unknown.
             Err(status) => return Status::unavailable(status.message().to_owned()),
         };
         let tell = lock(waiting).as_mut().and_then(|waiting| waiting.remove(&id));
         if let (Some(tell), Some(answer)) = (tell, answer) {
-            // Whoever asked may have gone.
+            // The caller may have stopped waiting.
             let _ = tell.send(Ok(answer));
         }
     }

@@ -1,5 +1,5 @@
-//! The first question to a cluster. It changes nothing, so several nodes may be asked at once: a node that is gone, or
-//! that takes connections and never answers, keeps nobody waiting. The answer names all nodes.
+//! Node discovery: the first request to a cluster, whose response lists all nodes. It only reads, so if a node does not
+//! respond within 500 ms, the next one is asked too.
 
 use std::{collections::BTreeMap, time::Duration};
 
@@ -10,29 +10,29 @@ use tonic::Status;
 
 use crate::{Client, Error, error};
 
-/// What the node that answered knows.
+/// The cluster as the responding node sees it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Contact {
-    /// `host:port` of every node's API; none when the caller may not know.
+    /// `host:port` of every node's API; empty if the caller is not authorized.
     pub nodes: Vec<String>,
-    /// Whether a leader is known there. Without one nothing is decided, and nothing is read as it is at present.
+    /// Whether that node knows a leader. Changes and linearizable reads need one.
     pub has_leader: bool,
 }
 
-/// How long a node is waited for before the next one is asked too.
+/// Time to wait for a node before the next one is asked too.
 const HEAD_START: Duration = Duration::from_millis(500);
-/// Between two rounds, when no node takes a connection.
+/// Delay between two rounds if no node accepts a connection.
 const PAUSE: Duration = Duration::from_millis(200);
 
-/// What a node said to the question.
+/// A node's index and its response.
 type Heard = (usize, Result<Contact, Status>);
 
 impl Client {
-    /// Finds a node that answers, if possible one that knows a leader. From here on it is asked first, and all nodes of
-    /// the cluster are known.
+    /// Finds a reachable node, preferably one that knows a leader. The client asks it first from then on, and learns
+    /// the addresses of all nodes from it.
     ///
     /// # Errors
-    /// [`Error::Unreachable`] after `patience`, with what became of each node that was asked.
+    /// [`Error::Unreachable`] with each node's error, if none responds before the timeout.
     pub async fn find(&self, patience: Duration) -> Result<Contact, Error> {
         let count = self.nodes.count();
         let mut deadline = Instant::now() + patience;
@@ -54,7 +54,7 @@ impl Client {
                             if is_best {
                                 break;
                             }
-                            // Others may know one, but are not waited for as if nobody had answered.
+                            // Another node may know a leader, but wait for it only briefly.
                             deadline = deadline.min(Instant::now() + 2 * HEAD_START);
                         }
                         Err(status) => drop(failed.insert(number, status)),
@@ -89,7 +89,7 @@ impl Client {
         Ok(contact)
     }
 
-    /// Asks every node that is known whether it answers. Of each that does not, by its address, why.
+    /// Probes every known node. Returns each address with its error, or `None` if the node responded.
     pub async fn roll_call(&self, patience: Duration) -> BTreeMap<String, Option<String>> {
         let asked = (0..self.nodes.count()).map(|number| self.introduce(number, patience));
         let heard = join_all(asked).await.into_iter();
@@ -101,7 +101,7 @@ impl Client {
             .collect()
     }
 
-    /// Asks one node what it knows, however old that is.
+    /// Reads the cluster from one node, accepting a stale state.
     async fn introduce(&self, number: usize, patience: Duration) -> Heard {
         let freshness = Some(v1::Freshness { stale: true, ..Default::default() });
         let request = self.request(v1::GetClusterRequest { freshness }, patience);
@@ -113,7 +113,7 @@ impl Client {
                 Ok(Contact { nodes, has_leader: !cluster.leader.is_empty() })
             }
             Ok(Err(status)) if error::is_worth_another_try(&status) => Err(status),
-            // It answers; what it has against the caller, the caller's own question will show.
+            // The node is reachable. The caller's own request will report why it refuses.
             Ok(Err(_)) => Ok(Contact { nodes: Vec::new(), has_leader: true }),
             Err(_) => Err(Status::deadline_exceeded(format!("no answer in {patience:?}"))),
         };

@@ -1,4 +1,4 @@
-//! How a call fails.
+//! The client's errors.
 
 use std::{collections::BTreeMap, error::Error as _};
 
@@ -18,7 +18,7 @@ pub enum Error {
     /// id is safe.
     #[error("no node answered: {}", .0.message())]
     Unreachable(Box<Status>),
-    /// The operation did not end in time; it goes on.
+    /// The operation did not end in time; it continues.
     #[error("operation {0} has not ended yet; it goes on")]
     Timeout(String),
 }
@@ -35,7 +35,7 @@ impl Error {
         }
     }
 
-    /// Every field that was at fault, with what is wrong with it.
+    /// Every invalid field, with its problem.
     #[must_use]
     pub fn violations(&self) -> Vec<(String, String)> {
         let Error::Refused(status) = self else { return Vec::new() };
@@ -54,31 +54,31 @@ impl Error {
     }
 }
 
-/// Whether another node, or the same one later, may answer.
+/// Whether a retry, on this node or another, may succeed.
 pub(crate) fn is_worth_another_try(status: &Status) -> bool {
-    // What a node says arrives as text and has no source; a connection that breaks has one, whichever
-    // code it shows as: a node that goes away in peace resets its calls as INTERNAL.
+    // A status sent by a node has no source. A transport error has one, and may have any code: a node that shuts down
+    // gracefully resets its calls as INTERNAL.
     status.source().is_some()
         || matches!(status.code(), Code::Unavailable | Code::Cancelled | Code::DeadlineExceeded)
 }
 
-/// Nobody has answered: what became of each node that was asked, by its address.
+/// Builds [`Error::Unreachable`] from the error of each node, keyed by address.
 pub(crate) fn unanswered(said: BTreeMap<String, Status>) -> Error {
-    /// Nodes whose words are told one by one.
+    /// Most nodes that the message lists.
     const TOLD_MAX: usize = 5;
     let mut words: Vec<String> =
         said.iter().take(TOLD_MAX).map(|(node, it)| format!("{node}: {}", words(it))).collect();
     if said.len() > TOLD_MAX {
         words.push(format!("and {} more", said.len() - TOLD_MAX));
     }
-    // What a node says itself tells more than a connection that breaks.
+    // Prefer a status sent by a node to a transport error: it has details.
     let spoken = said.into_values().max_by_key(|status| !status.details().is_empty());
     let spoken = spoken.unwrap_or_else(|| Status::unavailable(""));
     let details = spoken.details().to_vec().into();
     Error::Unreachable(Box::new(Status::with_details(spoken.code(), words.join("; "), details)))
 }
 
-/// What a node said; of a connection that broke, why.
+/// Returns a node's message, or the root cause of a transport error.
 pub(crate) fn words(status: &Status) -> String {
     let mut cause = status.source();
     while let Some(deeper) = cause.and_then(|error| error.source()) {
@@ -92,7 +92,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_broken_connection_is_tried_again_and_a_refusal_is_not() {
+    fn transport_errors_are_retried_and_refusals_are_not() {
         for code in (1..17).map(Code::from) {
             let said = Status::new(code, "a node's word");
             let again =

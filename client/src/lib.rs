@@ -1,7 +1,7 @@
 //! The Rust SDK of NovaCron.
 //!
-//! A [`Client`] knows several nodes and goes on with the next one when a node does not answer. That
-//! is safe for changes too: each carries a request id, and the cluster executes an id once.
+//! A [`Client`] knows several nodes, and tries the next one if a node does not respond. That is safe for changes too:
+//! each carries a request id, and the cluster executes an id once.
 
 mod backup;
 mod changes;
@@ -37,7 +37,7 @@ use tonic::{
 
 use nodes::Nodes;
 
-/// Whom to ask, and as whom.
+/// The endpoints, credential and timeout of a client.
 #[derive(Clone, Debug)]
 pub struct Options {
     /// `host:port` of some nodes' API.
@@ -48,7 +48,7 @@ pub struct Options {
     pub server_name: String,
     /// The bearer credential; empty for the few calls that need none.
     pub bearer: String,
-    /// How long a call may take in all, retries included.
+    /// Timeout of a call, retries included.
     pub deadline: Duration,
     /// The W3C `traceparent` that calls carry, if they belong to a trace.
     pub traceparent: Option<String>,
@@ -64,20 +64,20 @@ pub struct Client {
     deadline: Duration,
 }
 
-/// The newest revision that an answer carried, and when.
+/// The newest revision seen in a response, and when it was seen.
 #[derive(Clone, Copy, Default)]
 struct Seen {
     revision: u64,
     at: Option<Instant>,
 }
 
-/// How long a revision stands for "lately": much less than the cluster remembers requests.
+/// How long a seen revision counts as recent. Much shorter than the time for which the cluster remembers request ids.
 const SEEN_AGE_MAX: Duration = Duration::from_secs(120);
 
-/// Largest answer, bytes, for whoever calls a method that may give a large one.
+/// Largest response, bytes. Set it as the decoding limit of methods with large responses.
 pub const MESSAGE_BYTES_MAX: usize = 64 << 20;
 
-/// Pauses between attempts; the caller's deadline ends them.
+/// Endless exponential backoff; the caller's deadline ends the retries.
 fn pauses() -> impl Iterator<Item = Duration> {
     ExponentialBuilder::default()
         .with_min_delay(Duration::from_millis(20))
@@ -108,10 +108,10 @@ impl Client {
         .in_name_of(&options.bearer, options.traceparent)
     }
 
-    /// The same connections, for another caller, as part of another's trace.
+    /// Returns a client that shares these connections, with another credential and trace context.
     ///
     /// # Errors
-    /// [`Error::Options`] when it cannot be sent.
+    /// [`Error::Options`] if either is not a valid header value.
     pub fn in_name_of(&self, bearer: &str, traceparent: Option<String>) -> Result<Client, Error> {
         let bearer = (!bearer.is_empty()).then(|| format!("Bearer {bearer}").parse()).transpose();
         let traceparent = traceparent.map(|text| text.parse()).transpose();
@@ -123,30 +123,30 @@ impl Client {
         })
     }
 
-    /// The same, over connections of its own. A stream that nobody reads for a while holds up the others of its connection.
+    /// Returns a copy with its own connections. A stream that is not being read blocks the other streams on its
+    /// connection.
     ///
     /// # Errors
-    /// [`Error::Options`] when an address cannot be used.
+    /// [`Error::Options`] if an address is invalid.
     pub fn apart(&self) -> Result<Client, Error> {
         Ok(Client { nodes: Arc::new(self.nodes.apart()?), ..self.clone() })
     }
 
-    /// The same, with what it has seen and will see, as part of another's trace. A `traceparent` that cannot be sent is left
-    /// out.
+    /// Returns a copy with another trace context, which shares the last seen revision. An invalid `traceparent` is
+    /// omitted.
     #[must_use]
     pub fn as_part_of(&self, traceparent: &str) -> Client {
         Client { traceparent: traceparent.parse().ok(), ..self.clone() }
     }
 
-    /// The same, with so long for a call.
+    /// Sets the timeout of each call.
     #[must_use]
     pub fn within(self, deadline: Duration) -> Client {
         Client { deadline, ..self }
     }
 
-    /// What a change is to carry: a fresh request id, and what was seen before it was made. The
-    /// cluster refuses an id that may be older than what it remembers, so a client that has seen
-    /// nothing lately asks first.
+    /// Returns the metadata for a change: a new request id and the last revision seen. The cluster refuses an id that
+    /// may be older than the ids it remembers, so a client without a recent revision fetches one first.
     ///
     /// # Errors
     /// As [`Client::call`].
@@ -159,7 +159,7 @@ impl Client {
         Ok(Some(v1::Mutation { request_id, since_revision, validate_only: false }))
     }
 
-    /// Takes note of a revision that an answer carried.
+    /// Records a revision from a response.
     pub fn note(&self, revision: u64) {
         let mut seen = self.seen.lock().unwrap_or_else(PoisonError::into_inner);
         if revision >= seen.revision {
@@ -173,7 +173,7 @@ impl Client {
     }
 
     async fn learn_revision(&self) -> Result<u64, Error> {
-        // Any node may answer that has heard of the leader lately.
+        // Any node with recent contact to the leader may respond.
         const AGE_MS_MAX: u32 = 30_000;
         let freshness = Some(v1::Freshness { max_age_ms: AGE_MS_MAX, ..Default::default() });
         let ask = v1::GetClusterRequest { freshness };
@@ -185,11 +185,10 @@ impl Client {
         Ok(revision)
     }
 
-    /// Calls `method`, and the next node when one cannot answer, until the deadline.
+    /// Calls `method`. After a retryable error it tries the next node, until the deadline.
     ///
     /// # Errors
-    /// [`Error::Refused`] with what the cluster said; [`Error::Unreachable`] when nobody answered, with what became of
-    /// each node that was asked.
+    /// [`Error::Refused`] if the cluster refuses; [`Error::Unreachable`], with each node's error, if none responds.
     pub async fn call<Q, A>(
         &self,
         message: Q,
@@ -235,7 +234,7 @@ impl Client {
         request
     }
 
-    /// Waits until an operation has ended, telling `progress` of each state it is seen in.
+    /// Waits until an operation has ended. Calls `progress` after each poll.
     ///
     /// # Errors
     /// As [`Client::call`]; [`Error::Timeout`] after `timeout`.
@@ -274,15 +273,15 @@ impl Client {
         Watch::new(self.clone(), watch)
     }
 
-    /// What a stream of messages to a node is called with: its channel, and the request that carries
-    /// them. A stream is not tried again: who opens it knows what was said already.
+    /// Returns the channel and request for a streaming call. It is not retried: only the caller knows what was already
+    /// sent.
     pub fn stream<Q>(&self, messages: Q) -> (Channel, Request<Q>) {
         (self.nodes.get(self.nodes.current()).channel, self.stream_request(messages))
     }
 
     fn stream_request<Q>(&self, messages: Q) -> Request<Q> {
         let mut request = self.request(messages, self.deadline);
-        // The deadline is for answers, not for streams.
+        // Streams have no deadline.
         request.metadata_mut().remove("grpc-timeout");
         request
     }
@@ -292,7 +291,7 @@ impl Client {
         watch: v1::WatchRequest,
     ) -> Result<tonic::Streaming<v1::WatchResponse>, Error> {
         self.call(watch, async |channel, mut request: Request<v1::WatchRequest>| {
-            // The deadline is for the answer to begin, not for the stream.
+            // The deadline covers the start of the response, not the whole stream.
             request.metadata_mut().remove("grpc-timeout");
             v1::events_client::EventsClient::new(channel)
                 .max_decoding_message_size(MESSAGE_BYTES_MAX)

@@ -1,4 +1,4 @@
-//! The nodes that a client knows, and the one that it asks.
+//! The nodes that a client knows, and the one that it currently uses.
 
 use std::{
     sync::{
@@ -12,10 +12,10 @@ use tonic::transport::{Certificate, Channel, ClientTlsConfig, Endpoint};
 
 use crate::{Error, wrong};
 
-/// More than a cluster has.
+/// Most addresses to learn; more than a cluster has nodes.
 const NODES_MAX: usize = 200;
 
-/// A node, as clients reach it.
+/// A node's API address and the channel to it.
 #[derive(Clone)]
 pub(crate) struct Node {
     /// `host:port`.
@@ -26,7 +26,7 @@ pub(crate) struct Node {
 pub(crate) struct Nodes {
     tls: ClientTlsConfig,
     all: RwLock<Vec<Node>>,
-    /// The one that answered last. It counts on after the last.
+    /// Index of the node that responded last, modulo the number of nodes.
     current: AtomicUsize,
 }
 
@@ -62,7 +62,7 @@ impl Nodes {
         self.all.read().unwrap_or_else(PoisonError::into_inner).len()
     }
 
-    /// The node of this number; after the last comes the first again.
+    /// Returns the node at this index, wrapping around.
     pub(crate) fn get(&self, number: usize) -> Node {
         let all = self.all.read().unwrap_or_else(PoisonError::into_inner);
         all[number % all.len()].clone()
@@ -72,18 +72,18 @@ impl Nodes {
         self.current.load(Ordering::Relaxed)
     }
 
-    /// The next node is asked from now on, unless another caller has moved on already.
+    /// Switches to the next node, unless another caller already has.
     pub(crate) fn move_on(&self, from: usize) {
         let order = Ordering::Relaxed;
         let _ = self.current.compare_exchange(from, from + 1, order, order);
     }
 
-    /// This one is asked from now on.
+    /// Makes this node the current one.
     pub(crate) fn choose(&self, number: usize) {
         self.current.store(number, Ordering::Relaxed);
     }
 
-    /// Adds the nodes that are not known yet. What is no address is left out: the cluster said it, not the caller.
+    /// Adds unknown nodes. Invalid addresses are skipped: they come from the cluster, so the caller cannot fix them.
     pub(crate) fn learn(&self, addresses: &[String]) {
         let mut all = self.all.write().unwrap_or_else(PoisonError::into_inner);
         for address in addresses {

@@ -1,4 +1,4 @@
-//! Requests of a browser, which are passed on as they are.
+//! Forwards a browser's requests unchanged.
 
 use std::{collections::BTreeMap, sync::Arc};
 
@@ -21,11 +21,11 @@ impl Client {
         self.nodes.get(self.nodes.current()).address
     }
 
-    /// Passes an HTTP request on, in its author's name: to the node that answered last, and to the next one if that is gone
-    /// or has no leader. What is not `repeatable` is sent once.
+    /// Forwards an HTTP request, with its own credentials, to the current node. Tries the next node if that one is
+    /// unreachable or responds with 503. A request that is not `repeatable` is sent once.
     ///
     /// # Errors
-    /// [`Error::Unreachable`] when nobody answered in time.
+    /// [`Error::Unreachable`] if no node responds in time.
     pub async fn pass_on(
         &self,
         repeatable: bool,

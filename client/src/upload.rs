@@ -1,4 +1,4 @@
-//! Files that go to the cluster.
+//! Uploads of image files.
 
 use std::{collections::BTreeMap, path::PathBuf, time::Duration};
 
@@ -9,15 +9,15 @@ use tonic::Status;
 
 use crate::{Client, Error, error, nodes::Node};
 
-/// Bytes of a message.
+/// Payload of one message, bytes.
 const PIECE_BYTES: usize = 256 << 10;
-/// Longest time in which nothing is taken.
+/// Timeout for an upload that makes no progress.
 const SILENCE_MAX: Duration = Duration::from_secs(60);
 
-/// A file of an image, as it is announced.
+/// An image file to upload.
 #[derive(Clone, Debug)]
 pub struct Upload {
-    /// Where it lies on this machine.
+    /// Its path on this machine.
     pub path: PathBuf,
     /// SHA-256 of its bytes, hexadecimal.
     pub sha256: String,
@@ -26,11 +26,11 @@ pub struct Upload {
 }
 
 impl Client {
-    /// Gives files to one node, whichever answers; `progress` hears how many bytes more are on their
-    /// way. The answer is the node's name, which holds them all.
+    /// Uploads all files to one node, the first that responds, and returns that node's name. `progress` receives the
+    /// bytes sent since its last call.
     ///
     /// # Errors
-    /// [`Error::Refused`] with what a node said; [`Error::Unreachable`] when none took them.
+    /// [`Error::Refused`] if a node refuses; [`Error::Unreachable`] if none responds.
     pub async fn upload(
         &self,
         files: &[Upload],
@@ -88,7 +88,7 @@ impl Client {
                         progress(now - told);
                         told = now;
                     }
-                    // All is sent; the node checks it and leaves it on its disk.
+                    // Everything is sent; the node now verifies and stores the file.
                     Ok(Err(_)) => {
                         let answer = tokio::time::timeout(SILENCE_MAX, &mut answer).await;
                         return Ok(answer.map_err(|_| silent())??.into_inner().node);
@@ -108,8 +108,7 @@ fn unreadable(file: &Upload, error: &std::io::Error) -> Status {
     Status::failed_precondition(format!("cannot read {}: {error}", file.path.display()))
 }
 
-/// The announcement, and then the bytes. A file that cannot be read on ends early, and the node
-/// notices.
+/// Yields a header with digest and size, then the data. A read error ends the stream early, which the node detects.
 fn pieces(
     file: &Upload,
     open: tokio::fs::File,

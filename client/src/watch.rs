@@ -1,4 +1,4 @@
-//! A watch that resumes: nothing is missed and nothing comes twice, whichever node answers.
+//! A watch that resumes on any node without missing or repeating events.
 
 use std::time::Duration;
 
@@ -7,10 +7,10 @@ use tonic::Streaming;
 
 use crate::{Client, Error};
 
-/// A server that is silent for longer than this is gone: it sends a bookmark every few seconds.
+/// Reconnect after this long without a message: a node sends a bookmark every few seconds.
 const SILENCE_MAX: Duration = Duration::from_secs(20);
 
-/// A watch.
+/// A stream of events that reconnects when needed.
 pub struct Watch {
     client: Client,
     request: v1::WatchRequest,
@@ -22,11 +22,11 @@ impl Watch {
         Watch { client, request, stream: None }
     }
 
-    /// The next event.
+    /// Waits for the next event.
     ///
     /// # Errors
-    /// [`Error::Refused`] with `OUT_OF_RANGE` when events are gone: list again and watch from the
-    /// list's revision.
+    /// [`Error::Refused`] with `OUT_OF_RANGE` if the events were compacted: list again and watch from the list's
+    /// revision.
     pub async fn next(&mut self) -> Result<v1::Event, Error> {
         loop {
             let stream = match &mut self.stream {
