@@ -1,4 +1,4 @@
-//! The QEMUs of one host: found by what they were started with and hold open, ended by SIGKILL.
+//! Finds a host's QEMU processes by their arguments and open files, and kills them with SIGKILL.
 
 use std::{
     ffi::OsStr,
@@ -20,32 +20,32 @@ impl Guests {
         Guests(instances)
     }
 
-    /// Sends SIGKILL to the host's guests; those that are to stay only if `all`. The answer is those that
-    /// there were.
+    /// Sends SIGKILL to the host's guests and returns the killed processes. Spared guests are killed only if `all` is
+    /// set.
     pub(crate) fn kill(&self, all: bool) -> Vec<Ending> {
         pids().filter_map(|pid| self.kill_if(pid, |guest| all || !guest.stays)).collect()
     }
 
-    /// The same for one VM's guest alone.
+    /// Sends SIGKILL to one VM's guest.
     pub(crate) fn kill_one(&self, id: &str) -> Vec<Ending> {
         pids().filter_map(|pid| self.kill_if(pid, |guest| guest.id == id)).collect()
     }
 
-    /// Whether there is one that [`Guests::kill`] would end.
+    /// Whether [`Guests::kill`] would kill any guest.
     pub(crate) fn has_any(&self, all: bool) -> bool {
         pids().any(|pid| {
             Guest::of(pid).is_some_and(|guest| (all || !guest.stays) && self.has(pid, &guest))
         })
     }
 
-    /// Whether there is a guest of this VM here: one that would be found.
+    /// Whether the guard can find this VM's guest on the host.
     pub(crate) fn has_one(&self, id: &str) -> bool {
         pids()
             .any(|pid| Guest::of(pid).is_some_and(|guest| guest.id == id && self.has(pid, &guest)))
     }
 
-    /// Kills a process if it is a guest of this host and doomed. It is pinned before it is looked at for
-    /// the second time, so that no other takes its number in between.
+    /// Kills a process if it is a guest of this host and matches the predicate. It checks again after opening a pidfd,
+    /// in case the PID was reused.
     fn kill_if(&self, pid: Pid, doomed: impl Fn(&Guest) -> bool) -> Option<Ending> {
         let is_doomed =
             || Guest::of(pid).is_some_and(|guest| doomed(&guest) && self.has(pid, &guest));
@@ -57,9 +57,8 @@ impl Guests {
         killed.then_some(Ending(process))
     }
 
-    /// Whether a guest is this host's: it holds a file or a socket of its instance open here, its console at
-    /// least. What it was started with tells nothing: a guest that has come from elsewhere must find
-    /// itself in the same machine.
+    /// Whether a guest belongs to this host: it has a file or socket open in its instance directory, at least its
+    /// console. The arguments cannot identify the host, because a migrated guest must see the same machine as before.
     fn has(&self, pid: Pid, guest: &Guest) -> bool {
         let instance = self.0.join(&guest.id);
         let process = Path::new("/proc").join(pid.to_string());
@@ -72,11 +71,11 @@ impl Guests {
     }
 }
 
-/// A process that was sent SIGKILL, by its pidfd. It may take a while, or for ever, when it waits for a disk.
+/// The pidfd of a process that was sent SIGKILL. A process blocked on a disk may exit late or never.
 pub(crate) struct Ending(OwnedFd);
 
 impl Ending {
-    /// Whether all of it has ended.
+    /// Whether the process has exited, with all its threads.
     pub(crate) fn is_over(&self) -> bool {
         let mut process = [PollFd::new(&self.0, PollFlags::IN)];
         poll(&mut process, Some(&Timespec::default())).is_ok_and(|ready| ready == 1)
@@ -88,7 +87,7 @@ fn pids() -> impl Iterator<Item = Pid> {
     processes.filter_map(|entry| entry.file_name().to_str()?.parse().ok()).filter_map(Pid::from_raw)
 }
 
-/// The sockets of a network that are bound in a directory, as `/proc/PID/fd` names them. `table` is
+/// Returns the Unix sockets bound in a directory, as `/proc/PID/fd` names them. `table` is the content of
 /// `/proc/PID/net/unix`.
 fn bound_in(table: &[u8], directory: &Path) -> Vec<String> {
     const INODE: usize = 6;
@@ -102,12 +101,12 @@ fn bound_in(table: &[u8], directory: &Path) -> Vec<String> {
         .collect()
 }
 
-/// A guest of whatever host.
+/// A NovaCron guest of any host on this machine.
 #[derive(Debug, PartialEq, Eq)]
 struct Guest {
     /// Its VM's id.
     id: String,
-    /// Whether it is to stay.
+    /// Whether it is spared when the lease expires.
     stays: bool,
 }
 
@@ -141,11 +140,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_guest_is_known_by_its_arguments() {
+    fn guest_is_recognised_by_its_arguments() {
         let rows = [
             ("qemu -uuid 7 -smbios type=1,manufacturer=NovaCron", Some(false)),
             ("qemu -uuid 7 -smbios type=1,manufacturer=NovaCron,family=failover-stay", Some(true)),
-            // Said by the guest's owner, in the kernel's arguments.
+            // The VM's owner controls the kernel arguments.
             (
                 "qemu -uuid 7 -smbios type=1,manufacturer=NovaCron -append family=failover-stay",
                 Some(false),
@@ -163,7 +162,7 @@ mod tests {
     }
 
     #[test]
-    fn a_socket_is_known_by_where_it_is_bound() {
+    fn socket_is_matched_by_its_directory() {
         let table = b"Num       RefCount Protocol Flags    Type St Inode Path\n\
             ffff: 00000002 00000000 00010000 0001 01  21 /state/bodies/7/console.sock\n\
             ffff: 00000002 00000000 00010000 0001 01  22 /state/bodies/77/console.sock\n\

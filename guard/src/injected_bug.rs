@@ -8,12 +8,12 @@ const VARIABLE: &str = "NOVACRON_TEST_BREAK";
 /// A bug that a test injects, to show that it would be noticed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum InjectedBug {
-    /// Nothing.
+    /// No bug.
     #[default]
     Nothing,
-    /// Drivers carry out whatever they are told, under whichever fence and lease.
+    /// Drivers execute every call, ignoring its fence and lease.
     IgnoresFence,
-    /// A guest that comes to a host goes on there as soon as it has been copied.
+    /// A migrating guest resumes on the target as soon as it has been copied.
     NoPause,
     /// Guards let guests execute for longer than the cluster waits before it starts them elsewhere.
     TargetBeforeSource,
@@ -21,24 +21,24 @@ pub enum InjectedBug {
     UnsyncedFence,
     /// Nodes acknowledge what they have not synced.
     NeverSyncs,
-    /// Nodes answer every read from what they know.
+    /// Nodes serve every read from their local state.
     ReadsLocally,
     /// A request that is sent again is executed again.
     ForgetsRequests,
     /// Watchers miss some events.
     DropsEvents,
-    /// Leases end by the wall clock.
+    /// Leases expire by the wall clock.
     WallClockLeases,
     /// Two entries that are applied together are applied in the wrong order.
     AppliesOutOfOrder,
-    /// A node that led goes on leading after a restart, before it knows what was committed.
+    /// A restarted leader resumes leading before it knows what was committed.
     RestoresLeader,
-    /// A machine is rented again when nobody knows what became of the first request, without a look whether it is there.
+    /// After a rental request with an unknown outcome, the driver retries without checking whether the machine exists.
     RetryWithoutLooking,
 }
 
 impl InjectedBug {
-    /// What can be broken in a node or on its host, and is noticed by those who use a cluster.
+    /// Bugs in a node or on its host that the cluster's clients can detect.
     pub const NODE: [InjectedBug; 10] = [
         InjectedBug::NeverSyncs,
         InjectedBug::ReadsLocally,
@@ -51,7 +51,7 @@ impl InjectedBug {
         InjectedBug::UnsyncedFence,
         InjectedBug::IgnoresFence,
     ];
-    /// What can be broken in a node's store: a simulation notices.
+    /// Bugs in a node's store that the simulation detects.
     pub const STORE: [InjectedBug; 5] = [
         InjectedBug::NeverSyncs,
         InjectedBug::ReadsLocally,

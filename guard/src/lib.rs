@@ -1,8 +1,8 @@
-//! How a host's node and driver speak with its guard: a line asked, a line answered, over a Unix
+//! The protocol between a host's guard and its node and driver: one request line and one response line, over a Unix
 //! socket.
 //!
-//! The node tells each renewal of the host's lease, the driver asks before it lets a guest execute.
-//! Calls block, for [`PATIENCE`] at most.
+//! The node reports each renewal of the host's lease. The driver asks for permission before it lets a guest execute.
+//! Calls block for [`PATIENCE`] at most.
 
 mod injected_bug;
 mod request;
@@ -17,31 +17,31 @@ use std::{
     time::Duration,
 };
 
-/// How long an answer may take.
+/// Timeout for a response.
 pub const PATIENCE: Duration = Duration::from_secs(1);
 
-/// The manufacturer in the SMBIOS of every guest of ours. It is among QEMU's arguments.
+/// The SMBIOS manufacturer of every NovaCron guest. It appears in QEMU's arguments.
 pub const MANUFACTURER: &str = "NovaCron";
 
-/// The family in the SMBIOS of guests that are to stay: they are spared. It is among QEMU's arguments from
-/// the first to the last instruction, so nobody can disagree about it.
+/// The SMBIOS family of guests that are spared when the lease expires. It is in QEMU's arguments, so it cannot change
+/// while the guest runs.
 pub const SPARED_FAMILY: &str = "failover-stay";
 
 /// Why a guard did not do what it was asked.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
-    /// Nobody answers.
+    /// The guard did not respond.
     #[error("the guard at {0} does not answer: {1}; check that novacron-guard is running")]
     Silent(PathBuf, std::io::Error),
-    /// It will not.
+    /// The guard refused, for this reason.
     #[error("the guard refused: {0}")]
     Refused(String),
 }
 
-/// Asks the guard that listens at `socket`; the answer is what it says after `ok`.
+/// Sends a request to the guard at `socket` and returns the text after `ok`.
 ///
 /// # Errors
-/// When it does not answer in time, or refuses.
+/// If the guard does not respond in time, or refuses.
 pub fn ask(socket: &Path, request: &Request) -> Result<String, Error> {
     let silent = |error| Error::Silent(socket.to_owned(), error);
     let said = exchange(socket, request).map_err(silent)?;

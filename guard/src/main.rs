@@ -1,8 +1,8 @@
-//! The guard of one host: ends the host's guests when the host cannot renew its lease.
+//! The guard of one host: kills the host's guests when the host cannot renew its lease.
 //!
-//! Nothing else here can: a node that is stopped fences nobody, and libvirt goes on without both. The
-//! guard is a child of neither, has no network and no libvirt, and once it has a deadline it needs
-//! nothing from anybody to keep it.
+//! No other process can: a stopped node fences nothing, and libvirt keeps guests running without node or driver. The
+//! guard is a child of neither and uses no network and no libvirt. Once it has a deadline, it enforces it without any
+//! other process.
 
 mod guests;
 mod record;
@@ -50,7 +50,7 @@ struct Options {
     watchdog: Option<PathBuf>,
 }
 
-/// Between two looks for guests that are to be ended.
+/// Interval between checks of the deadline and scans for guests to kill.
 const LOOK_EVERY: Duration = Duration::from_millis(100);
 
 fn main() -> ExitCode {
@@ -73,7 +73,7 @@ fn say(what: &str) {
 }
 
 fn run(options: &Options) -> Result<()> {
-    // A machine that is out of memory must not have to read this program from its disk first.
+    // Lock the pages, so that the guard need not be paged in when the machine is out of memory.
     if let Err(error) = mlockall(MlockAllFlags::CURRENT | MlockAllFlags::FUTURE) {
         say(&format!("cannot lock its memory ({error}); set LimitMEMLOCK=infinity in the unit"));
     }
@@ -87,7 +87,7 @@ fn run(options: &Options) -> Result<()> {
     signal_hook::flag::register(Signal::TERM.as_raw(), ending.clone())?;
     let guard = Guard { record, held: Mutex::new(held), guests, watchdog, ending };
     std::thread::scope(|scope| {
-        // First of all: one that is started again must keep its deadline, whatever else fails.
+        // Start this first: a restarted guard must enforce its deadline even if the rest fails.
         scope.spawn(|| guard.watch());
         let listener = loop {
             match guard.listen(options, &instances) {
@@ -95,7 +95,7 @@ fn run(options: &Options) -> Result<()> {
                 Err(error) => say(&format!("{error:#}")),
             }
             if guard.held().is_none() {
-                // Nobody counts on it yet.
+                // There is no lease yet, so the cluster does not rely on this guard.
                 std::process::exit(1);
             }
             std::thread::sleep(PATIENCE);
@@ -109,8 +109,8 @@ fn run(options: &Options) -> Result<()> {
     Ok(())
 }
 
-/// Takes the place of the socket that an earlier guard has left. Whoever finds the new one is answered: a socket
-/// has a name before it can be connected to, so its name is another until then.
+/// Replaces the socket of an earlier guard. A socket's path exists before it accepts connections, so this listens on a
+/// temporary path and then renames it.
 fn listen_at(socket: &Path) -> std::io::Result<UnixListener> {
     let unready = socket.with_extension("new");
     let _ = std::fs::remove_file(&unready);
@@ -121,12 +121,12 @@ fn listen_at(socket: &Path) -> std::io::Result<UnixListener> {
 
 struct Guard {
     record: Record,
-    /// Nothing before the first lease of a boot: then the cluster knows of no guard here.
+    /// `None` before the first lease since boot; until then the cluster does not know of this guard.
     held: Mutex<Option<Held>>,
     guests: Guests,
-    /// Set once it counts.
+    /// Set once the watchdog is armed.
     watchdog: OnceLock<Watchdog>,
-    /// Whether somebody wants this process to end.
+    /// Set by SIGTERM.
     ending: Arc<AtomicBool>,
 }
 
@@ -135,7 +135,7 @@ impl Guard {
         *self.held.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Tries itself and its watchdog out, and opens its socket.
+    /// Runs the self-test, arms the watchdog and opens the socket.
     fn listen(&self, options: &Options, instances: &Path) -> Result<UnixListener> {
         try_out(&self.guests, instances)?;
         if let (Some(device), None) = (&options.watchdog, self.watchdog.get()) {
@@ -157,7 +157,7 @@ impl Guard {
         Ok(listener)
     }
 
-    /// Ends guests from the deadline on, and goes on: one that is being started must not slip through.
+    /// Kills guests once the deadline has passed, and keeps scanning to catch guests that were still starting.
     fn watch(&self) {
         let (mut over, mut endings) = (false, Vec::<Ending>::new());
         loop {
@@ -176,7 +176,7 @@ impl Guard {
                 }
                 continue;
             };
-            // First the guests, then the journal.
+            // Kill before logging.
             let killed = self.guests.kill(held.over);
             if !over {
                 say("the lease was not renewed in time: ending the guests");
@@ -187,7 +187,8 @@ impl Guard {
             }
             endings.extend(killed);
             endings.retain(|ending| !ending.is_over());
-            // None is left, and none begins without being told that it may. Otherwise the machine is reset.
+            // All guests have exited, and none starts without permission. Until then the watchdog runs down and resets
+            // the machine.
             if endings.is_empty() {
                 self.pet();
             }
@@ -199,8 +200,8 @@ impl Guard {
         say(&format!("cannot reset the watchdog's timer: {error}"));
     }
 
-    /// Ends this process. The watchdog goes on counting while there is a guest that it is for: whoever starts a
-    /// guard again in time has nothing to fear from it.
+    /// Exits. The watchdog stays armed while there is a guest to fence; restarting the guard in time prevents the
+    /// reset.
     fn leave(&self) -> ! {
         if self.held().is_none_or(|held| !self.guests.has_any(held.over)) {
             let disarmed = self.watchdog.get().map(Watchdog::disarm);
@@ -228,9 +229,9 @@ impl Guard {
         Ok(())
     }
 
-    /// The answer is what is said besides `ok`.
+    /// Handles a request and returns the text that follows `ok`.
     fn take(&self, request: Request) -> Result<&'static str> {
-        // Requests come one after the other, so nobody changes it meanwhile; the watch must not wait.
+        // Requests are handled one at a time, so a copy stays current. Holding the lock would block `watch`.
         let now = self.held().unwrap_or_default();
         let next = match request {
             Request::Ready => return Ok(""),
@@ -241,7 +242,8 @@ impl Guard {
             }
             Request::May(_, vm) => {
                 ensure!(self.guests.has_one(&vm), "the guest is not in the guard's directory");
-                // Asked last: a guest that was there before is seen by whoever leaves.
+                // Checked last, so that a guard that stops after this check sees the guest and leaves the watchdog
+                // armed.
                 ensure!(!self.ending.load(Ordering::SeqCst), "the guard is stopping");
                 return Ok("");
             }
@@ -261,7 +263,8 @@ impl Guard {
             }
             Request::Dismiss(_) => return self.forget(),
         };
-        // On the disk first. Only a renewal may be missing there: a guard that is started again ends guests earlier then.
+        // Write the record first. Only a renewal may fail to be written: a restarted guard then kills guests earlier,
+        // which is safe.
         if let Err(error) = self.record.write(next) {
             let renews = next.lease == now.lease && next.lease > 0 && !next.over && !now.over;
             ensure!(renews, "cannot record the lease: {error}");
@@ -271,7 +274,7 @@ impl Guard {
         Ok(if next.watched { Level::Watchdog } else { Level::Guard }.as_str())
     }
 
-    /// Is as it was before the first lease of this boot.
+    /// Returns to the state before the first lease since boot.
     fn forget(&self) -> Result<&'static str> {
         self.record.clear().context("cannot remove the recorded lease")?;
         *self.held.lock().unwrap_or_else(PoisonError::into_inner) = None;

@@ -1,4 +1,4 @@
-//! What the guard has been told last, kept so that one that is started again goes on where it was.
+//! Stores the current lease in a file, so that a restarted guard keeps its deadline.
 
 use std::{
     io::{Error, ErrorKind, Result},
@@ -6,19 +6,18 @@ use std::{
     time::Duration,
 };
 
-/// Until when guests may execute, and under which lease. Times are since the machine booted.
+/// The current lease and the deadline until which guests may execute, as time since boot.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Held {
     pub(crate) lease: u64,
     pub(crate) until: Duration,
-    /// Whether every guest is to end, spared ones too.
+    /// Whether every guest must be killed, spared ones too.
     pub(crate) over: bool,
-    /// Whether it was said that the machine is reset when the guard stands still.
+    /// Whether the guard reported to the node that the watchdog resets the machine if the guard hangs.
     pub(crate) watched: bool,
 }
 
-/// The file it is kept in. It is not synced: what the machine forgets when it loses power is of no use
-/// after it, since no guest outlives that.
+/// The file with the lease. It is not synced: no guest survives a power loss, so the record need not either.
 pub(crate) struct Record {
     path: PathBuf,
     boot: String,
@@ -30,7 +29,7 @@ impl Record {
         Ok(Record { path: path.to_owned(), boot: boot.trim().to_owned() })
     }
 
-    /// What was written last in this boot, if anything was.
+    /// Reads the record. `None` if none was written since boot.
     pub(crate) fn read(&self) -> Result<Option<Held>> {
         let text = match std::fs::read_to_string(&self.path) {
             Ok(text) => text,
@@ -55,7 +54,7 @@ impl Record {
         Ok((boot == self.boot).then_some(held))
     }
 
-    /// Forgets it: nobody counts on this guard.
+    /// Removes the record, when the guard is no longer in use.
     pub(crate) fn clear(&self) -> Result<()> {
         match std::fs::remove_file(&self.path) {
             Err(error) if error.kind() != ErrorKind::NotFound => Err(error),
@@ -79,7 +78,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn it_lasts_as_long_as_the_boot() {
+    fn record_is_valid_until_reboot() {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("guard.state");
         let record = Record::open(&path).unwrap();

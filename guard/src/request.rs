@@ -1,4 +1,4 @@
-//! What a guard may be asked, and how its deadline follows from a lease.
+//! Requests to the guard, and the calculation of its deadline from a lease.
 
 use std::{fmt, str::FromStr, sync::OnceLock, time::Duration};
 
@@ -9,60 +9,59 @@ use rustix::time::{ClockId, clock_gettime};
 pub struct Warrant {
     /// The lease's fence: a later grant has a higher one.
     pub lease: u64,
-    /// When the renewal was asked for, as [`since_boot`] tells it: before anything was sent.
+    /// When the node requested the renewal, by [`since_boot`]. Read before anything was sent.
     pub asked: Duration,
     /// How long the lease lasts from when the cluster decided.
     pub ttl: Duration,
 }
 
-/// What a guard may be asked.
+/// A request to the guard.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Request {
-    /// Whether it can end guests; it has tried.
+    /// Asks whether the guard has passed its self-test and can kill guests.
     Ready,
     /// Let guests execute until the deadline that follows from a renewal.
     Hold(Warrant),
-    /// Whether the guest of this VM, which is there and stands still, may begin to execute, or go on, under
-    /// this lease.
+    /// Asks whether this VM's guest, which exists and is paused, may start or resume under this lease.
     May(u64, String),
-    /// End every guest now, spared ones too: the host was said to be off.
+    /// Kill every guest now, spared ones too: the host was declared to be off.
     End,
-    /// Nobody counts on this guard any more, as the holder of this lease says: let guests execute.
+    /// Stop guarding and let guests execute. Carries the sender's lease; an older lease is refused.
     Dismiss(u64),
 }
 
-/// By how much a host's clock and the leader's may differ in speed, both together, percent.
+/// Largest combined rate drift of the host's clock and the leader's, percent.
 const DRIFT_PERCENT: u32 = 10;
 /// How long killing may take.
 const KILL_BUDGET: Duration = Duration::from_secs(2);
 
-/// How long after the last sign of life of its guard a host with a watchdog is reset.
+/// Watchdog timeout: the machine is reset this long after the guard last reset the timer.
 pub const WATCHDOG: Duration = Duration::from_secs(12);
 /// By how much a watchdog may be late: some count whole seconds.
 const WATCHDOG_ROUNDING: Duration = Duration::from_secs(1);
-/// How old a renewal may be at least, for how long a watchdog must be kept quiet: what is slow for a moment
-/// must not reset a host.
+/// Age that a renewal must be able to reach while the guard still resets the watchdog's timer, so that a brief delay
+/// does not reset the host.
 const RENEWAL_AGE: Duration = Duration::from_secs(3);
 
-/// What a guard makes sure of.
+/// The guarantee that a guard gives.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Level {
-    /// That guests end, if it can do it itself.
+    /// Guests are killed as long as the guard works.
     Guard,
-    /// That they end also when it stands still: then the machine is reset.
+    /// Guests end even if the guard hangs, because the watchdog resets the machine.
     Watchdog,
 }
 
 impl Level {
-    /// What a guard with a watchdog makes sure of under leases that last so long. Under a short one the
-    /// watchdog could not wait for a renewal.
+    /// Returns the level of a guard with a watchdog, for this lease TTL. A short lease leaves no time for both a
+    /// renewal and the watchdog's timeout.
     #[must_use]
     pub fn with_watchdog(ttl: Duration) -> Level {
         let until = deadline(Duration::ZERO, ttl);
         if may_pet(until, RENEWAL_AGE) { Level::Watchdog } else { Level::Guard }
     }
 
-    /// Its name.
+    /// The name in the guard's responses.
     #[must_use]
     pub const fn as_str(self) -> &'static str {
         match self {
@@ -72,26 +71,26 @@ impl Level {
     }
 }
 
-/// Whether the watchdog of a guard whose [`deadline`] is `until` may be had count anew: should nobody be heard of
-/// from now on, the machine is reset before others act.
+/// Whether a guard whose [`deadline`] is `until` may reset the watchdog's timer now: if it then hangs, the machine must
+/// be reset before the cluster fails over.
 #[must_use]
 pub fn may_pet(until: Duration, now: Duration) -> bool {
     now + WATCHDOG + WATCHDOG_ROUNDING <= until + KILL_BUDGET
 }
 
-/// When the guests of a host must have begun to be ended. Others act when the lease has lapsed by the
-/// leader's clock, which was read after `asked`; this is before that by the drift and the time that
-/// killing takes.
+/// Returns the time at which the guard starts to kill guests. The cluster fails over when the lease expires by the
+/// leader's clock, which was read after `asked`. The deadline is earlier by the clock drift and the time that killing
+/// takes.
 #[must_use]
 pub fn deadline(asked: Duration, ttl: Duration) -> Duration {
     asked + (ttl * (100 - DRIFT_PERCENT) / 100).saturating_sub(KILL_BUDGET)
 }
 
-/// How long a lease must last for its guests to have so much time from when it was asked for.
+/// Returns the lease TTL that lets guests execute for `time` after the renewal was requested.
 #[must_use]
 pub fn lease_for(time: Duration) -> Duration {
     let whole = (time + KILL_BUDGET) * 100 / (100 - DRIFT_PERCENT);
-    // It is told in milliseconds.
+    // Round up: the TTL is sent in milliseconds.
     whole + Duration::from_millis(1)
 }
 
@@ -106,7 +105,7 @@ pub fn since_boot() -> Duration {
     pace_percent().map_or(time, |percent| time * percent / 100)
 }
 
-/// How fast a test wants the clock to go: `NOVACRON_TEST_CLOCK_PERCENT`. In a release it goes as it goes.
+/// Clock speed for tests, from `NOVACRON_TEST_CLOCK_PERCENT`. Release builds ignore it.
 fn pace_percent() -> Option<u32> {
     static PERCENT: OnceLock<Option<u32>> = OnceLock::new();
     let told = || std::env::var("NOVACRON_TEST_CLOCK_PERCENT").ok()?.parse().ok();
@@ -154,11 +153,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_deadline_lies_before_the_end_of_the_lease() {
+    fn deadline_is_before_the_lease_expires() {
         let seconds = Duration::from_secs;
         assert_eq!(deadline(seconds(100), seconds(20)), seconds(116));
         assert_eq!(deadline(seconds(100), seconds(10)), seconds(107));
-        // One that is shorter than the margins is over at once, and not in the past.
+        // A lease shorter than the margins expires at once, not in the past.
         assert_eq!(deadline(seconds(100), seconds(1)), seconds(100));
         for time in [Duration::ZERO, seconds(120), Duration::from_millis(1_234_567)] {
             let given = deadline(seconds(100), lease_for(time));
@@ -167,9 +166,9 @@ mod tests {
     }
 
     #[test]
-    fn a_watchdog_resets_before_others_act() {
+    fn watchdog_fires_before_failover() {
         let seconds = Duration::from_secs;
-        // By the slowest clock that is allowed for they act 18 s after the renewal was asked for.
+        // With the largest allowed drift, the cluster fails over 18 s after the renewal was requested.
         let until = deadline(seconds(100), seconds(20));
         assert!(may_pet(until, seconds(105)));
         assert!(!may_pet(until, Duration::from_millis(105_001)));
@@ -185,7 +184,7 @@ mod tests {
     }
 
     #[test]
-    fn a_line_is_what_it_was() {
+    fn requests_round_trip_and_bad_lines_are_refused() {
         let (asked, ttl) = (Duration::from_nanos(7_000_000_123), Duration::from_secs(20));
         let hold = Request::Hold(Warrant { lease: u64::MAX, asked, ttl });
         let may = Request::May(3, "vm".to_owned());

@@ -1,4 +1,4 @@
-//! The guard tries itself out before anybody counts on it: on a process that looks like a guest.
+//! The guard's self-test: before it accepts requests, it kills a dummy guest.
 
 use std::{
     os::unix::{net::UnixListener, process::ExitStatusExt},
@@ -13,10 +13,10 @@ use rustix::process::Signal;
 
 use crate::guests::Guests;
 
-/// The word with which the guard starts a process that looks like a guest, to end it.
+/// The argument that makes this program run as a dummy guest.
 pub(crate) const VICTIM: &str = "victim";
 
-/// Looks like a guest whose console is at the path that is the second argument, for a while.
+/// Runs as a dummy guest for 20 s, with a console socket at the path in the second argument.
 pub(crate) fn pose() -> ExitCode {
     let console = std::env::args().nth(2).unwrap_or_default();
     match UnixListener::bind(console) {
@@ -28,10 +28,10 @@ pub(crate) fn pose() -> ExitCode {
     }
 }
 
-/// Ends a process that looks like a guest, as it would end a guest.
+/// Starts a dummy guest and kills it like a real one.
 pub(crate) fn try_out(guests: &Guests, instances: &Path) -> Result<()> {
     const ID: &str = "00000000-0000-0000-0000-000000000000";
-    /// For that process to look like a guest, on a machine that has much to do, and to end.
+    /// Time for the dummy to start and be killed, on a busy machine.
     const TRIAL: Duration = Duration::from_secs(10);
     let instance = instances.join(ID);
     std::fs::create_dir_all(&instance)?;

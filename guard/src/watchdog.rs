@@ -1,5 +1,5 @@
-//! The watchdog: a device that resets the machine when it has not heard of the guard for a while. It covers
-//! what the guard cannot: a guard that stands still, and a guest that does not end.
+//! The watchdog device, which resets the machine unless the guard keeps resetting its timer. It covers a guard that
+//! hangs and a guest that cannot be killed.
 
 use std::{
     fs::{File, OpenOptions},
@@ -14,24 +14,24 @@ use rustix::{
     ioctl::{Getter, Opcode, Updater, ioctl, opcode},
 };
 
-/// A device that counts.
+/// An armed watchdog device.
 pub(crate) struct Watchdog {
     device: File,
-    /// Whether it goes on counting when this process is killed.
+    /// Whether it stays armed when this process is killed.
     outlives_us: bool,
 }
 
 impl Watchdog {
-    /// Opens it, which has it count, and sees that it takes the time.
+    /// Opens the device, which arms it, and sets and verifies its timeout.
     pub(crate) fn open(path: &Path) -> Result<Watchdog> {
         let opened = OpenOptions::new().write(true).open(path);
         let device = opened.with_context(|| format!("cannot open {}", path.display()))?;
-        // One that does not say what it can do is not relied on.
+        // A device that does not report its options is not relied on.
         let outlives_us = options(&device).is_ok_and(|options| options & MAGIC_CLOSE != 0);
         let watchdog = Watchdog { device, outlives_us };
         let taken = watchdog.try_out();
         if taken.is_err() {
-            // What is not relied on must not reset anybody.
+            // An unusable watchdog must not reset the machine.
             let _ = watchdog.disarm();
         }
         taken.with_context(|| format!("{} cannot be used as the watchdog", path.display()))?;
@@ -45,30 +45,30 @@ impl Watchdog {
         Ok(self.pet()?)
     }
 
-    /// Whether the machine is reset also when this process is killed. Some devices end their counting whenever they are
-    /// closed, and the kernel closes what a process leaves.
+    /// Whether the watchdog still fires if this process is killed. Some devices disarm on any close, including the
+    /// kernel's at process exit.
     pub(crate) fn outlives_us(&self) -> bool {
         self.outlives_us
     }
 
-    /// Has it count anew.
+    /// Resets the watchdog's timer.
     pub(crate) fn pet(&self) -> io::Result<()> {
         (&self.device).write_all(b"\0")
     }
 
-    /// Has it count no more once it is closed.
+    /// Makes the watchdog disarm when it is closed.
     pub(crate) fn disarm(&self) -> io::Result<()> {
         (&self.device).write_all(b"V")
     }
 }
 
-/// `WDIOF_MAGICCLOSE`: closing the device ends its counting only after it was told so.
+/// `WDIOF_MAGICCLOSE`: closing the device disarms it only after `V` was written.
 const MAGIC_CLOSE: u32 = 0x0100;
 
 /// `struct watchdog_info`: options, firmware version, and a name of 32 bytes.
 type Support = [u32; 10];
 
-/// What the device says that it can do.
+/// Reads the device's `WDIOF_*` flags.
 #[allow(unsafe_code, reason = "the ioctl has no safe wrapper")]
 fn options(device: &File) -> Result<u32, Errno> {
     const WDIOC_GETSUPPORT: Opcode = opcode::read::<Support>(b'W', 0);
@@ -78,7 +78,7 @@ fn options(device: &File) -> Result<u32, Errno> {
     Ok(support[0])
 }
 
-/// The answer is what the device made of it.
+/// Returns the timeout that the device actually set, seconds.
 #[allow(unsafe_code, reason = "the ioctl has no safe wrapper")]
 fn set_timeout(device: &File, mut timeout_s: i32) -> Result<i32, Errno> {
     const WDIOC_SETTIMEOUT: Opcode = opcode::read_write::<i32>(b'W', 6);

@@ -1,4 +1,4 @@
-//! A guard as a process, and processes that look like guests.
+//! Runs the guard as a process, with dummy guests.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test that cannot go on fails")]
 
 use std::{
@@ -25,7 +25,7 @@ impl Host {
         self.directory.path().join("guard.sock")
     }
 
-    /// A machine that has much to do may keep an answer for longer than a node would wait.
+    /// Retries for 10 s: on a busy machine the guard may miss the normal timeout.
     fn ask(&self, request: Request) -> Result<String, Error> {
         let begun = Instant::now();
         loop {
@@ -36,16 +36,16 @@ impl Host {
         }
     }
 
-    /// Lets guests execute for so long.
+    /// Renews the lease so that guests may execute for `time`.
     fn hold(&self, lease: u64, time: Duration) {
-        // The margins, and what is left of nine tenths.
+        // Add the margins: 2 s for killing, 10% for drift.
         let ttl = (time + Duration::from_secs(2)) * 10 / 9 + Duration::from_millis(1);
         let warrant = Warrant { lease, asked: since_boot(), ttl };
         assert!(deadline(warrant.asked, ttl) >= warrant.asked + time);
         self.ask(Request::Hold(warrant)).unwrap();
     }
 
-    /// What the guard takes for a guest.
+    /// Starts a dummy guest.
     fn guest(&self, id: &str, smbios: &str) -> Child {
         let instance = self.directory.path().join("bodies").join(id);
         std::fs::create_dir_all(&instance).unwrap();
@@ -120,30 +120,30 @@ const STAYS: &str = "type=1,manufacturer=NovaCron,family=failover-stay";
 const SECOND: Duration = Duration::from_secs(1);
 
 #[test]
-fn guests_end_with_the_lease_and_not_before() {
+fn guests_are_killed_only_when_the_lease_expires() {
     let (host, other) = (Host::start(), Host::start());
     host.ask(Request::Ready).unwrap();
     let mut guest = host.guest("a", OURS);
     let mut spared = host.guest("b", STAYS);
     let mut foreign = host.guest("c", "type=1,manufacturer=Somebody");
     let mut elsewhere = other.guest("a", OURS);
-    // Before the first lease nobody counts on a guard, and nobody may start anything.
+    // Before the first lease no guest may start.
     assert!(matches!(host.ask(may(5)), Err(Error::Refused(_))));
     host.hold(5, 4 * SECOND);
     host.ask(may(5)).unwrap();
     assert!(matches!(host.ask(may(4)), Err(Error::Refused(_))));
-    // What the guard does not find it could not end.
+    // The guard refuses a guest that it cannot find, since it could not kill it.
     assert!(matches!(host.ask(Request::May(5, "z".to_owned())), Err(Error::Refused(_))));
     std::thread::sleep(2 * SECOND);
     assert!(runs(&mut guest), "ended while the lease held");
     host.hold(5, 5 * SECOND);
-    // An older renewal that comes late takes nothing back.
+    // An older renewal that arrives late does not shorten the deadline.
     host.hold(5, Duration::ZERO);
     std::thread::sleep(5 * SECOND / 2);
     assert!(runs(&mut guest), "ended while the lease held");
     await_end(&mut guest);
     assert!(matches!(host.ask(may(5)), Err(Error::Refused(_))));
-    // One that is started too late ends too, until the lease is granted anew.
+    // A guest started after the deadline is killed too, until a new lease is granted.
     await_end(&mut host.guest("d", OURS));
     host.hold(6, 30 * SECOND);
     assert!(matches!(host.ask(may(5)), Err(Error::Refused(_))));
@@ -165,7 +165,7 @@ fn guests_end_with_the_lease_and_not_before() {
 }
 
 #[test]
-fn a_guard_that_is_started_again_goes_on() {
+fn restarted_guard_keeps_its_deadline() {
     let mut host = Host::start();
     host.hold(7, 60 * SECOND);
     let mut guest = host.guest("a", OURS);
@@ -179,11 +179,11 @@ fn a_guard_that_is_started_again_goes_on() {
 }
 
 #[test]
-fn a_guard_that_nobody_counts_on_leaves_guests_alone() {
+fn dismissed_guard_kills_no_guests() {
     let mut host = Host::start();
     host.hold(7, 4 * SECOND);
     let mut guest = host.guest("a", OURS);
-    // Whoever drove the host before has no say.
+    // The holder of an earlier lease cannot dismiss the guard.
     assert!(matches!(host.ask(Request::Dismiss(6)), Err(Error::Refused(_))));
     host.ask(Request::Dismiss(7)).unwrap();
     std::thread::sleep(9 * SECOND / 2);
@@ -191,14 +191,15 @@ fn a_guard_that_nobody_counts_on_leaves_guests_alone() {
     std::thread::sleep(SECOND / 2);
     assert!(runs(&mut guest), "ended for nobody");
     assert!(matches!(host.ask(may(7)), Err(Error::Refused(_))));
-    // It is needed again.
+    // A renewal puts the guard back in use.
     host.hold(7, SECOND);
     await_end(&mut guest);
 }
 
-/// An announced absence is a longer renewal: a node that is back, and a renewal from before, take nothing of it back.
+/// A node announces its absence with a longer renewal. Shorter renewals, from before or after it, do not shorten the
+/// deadline.
 #[test]
-fn a_guard_waits_for_a_node_that_is_away() {
+fn extended_lease_is_not_shortened_by_renewals() {
     let host = Host::start();
     host.hold(7, 3 * SECOND);
     let mut guest = host.guest("a", OURS);
