@@ -1,14 +1,13 @@
-//! How NovaCron says what it measures.
+//! Metrics and traces.
 //!
-//! A metric is a constant of the crate that measures it, in that crate's `metrics.rs`: its name, what it is, its
-//! labels and what bounds each of them. All constants of a crate stand in its `INVENTORY`; the inventories are the
-//! page docs/metrics.md, the `# HELP` of what is scraped, and the buckets of histograms.
+//! A metric is a constant in the `metrics.rs` of the crate that measures it, with its name, help text, labels and their
+//! bounds. Each crate lists its metrics in `INVENTORY`. The inventories produce docs/metrics.md, the `# HELP` lines and
+//! the buckets of histograms.
 //!
-//! Two kinds of numbers are told apart. What *happens* is counted where it happens, in the recorder of the process
-//! ([`Counter`], [`Histogram`], [`Level`]). What *is* ([`Gauge`]) is read when somebody asks, from the state of the
-//! node that is asked, and belongs to that answer alone: no series outlives what it is about.
+//! Events are recorded when they happen, in the process's recorder ([`Counter`], [`Histogram`], [`Level`]). Current
+//! values ([`Gauge`]) are read from the node's state at each scrape and are not kept, so no series outlives its object.
 
-/// Series that may be kept at hand.
+/// Handles of single series, which callers may cache.
 pub mod series {
     pub use metrics::{Counter, Histogram};
 }
@@ -23,5 +22,5 @@ pub use metric::{
 };
 pub use recorder::{Recorder, render};
 
-/// What is measured here.
+/// The metrics of this crate.
 pub static INVENTORY: &[Described] = &[trace::SPANS.described()];

@@ -1,14 +1,14 @@
-//! One metric: what it is called, what it is, how it is broken down.
+//! Metric types, each with a name, help text and labels.
 
 use std::{marker::PhantomData, time::Duration};
 
 use metrics::{Key, Metadata, SharedString};
 
-/// Seconds, for what a person waits for: a millisecond to five minutes.
+/// Buckets for latencies that users notice: 1 ms to 5 min, in seconds.
 pub const SECONDS: &[f64] = &[
     0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1.0, 2.5, 5.0, 10.0, 30.0, 60.0, 300.0,
 ];
-/// Seconds, for what a disk takes: a tenth of a millisecond to ten seconds.
+/// Buckets for disk latencies: 0.1 ms to 10 s, in seconds.
 pub const SYNC_SECONDS: &[f64] = &[
     0.000_1, 0.000_25, 0.000_5, 0.001, 0.002, 0.004, 0.008, 0.016, 0.032, 0.064, 0.128, 0.256,
     0.512, 1.0, 10.0,
@@ -16,40 +16,40 @@ pub const SYNC_SECONDS: &[f64] = &[
 
 const METADATA: Metadata<'static> = Metadata::new("novacron", metrics::Level::INFO, None);
 
-/// A label, and what bounds its values: an unbounded one would end Prometheus.
+/// A label, and the bound on its values. Unbounded cardinality would overload Prometheus.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Label {
-    /// Its name.
+    /// The label's name in Prometheus.
     pub name: &'static str,
-    /// What its values are, and how many there can be.
+    /// The possible values and their number, for docs/metrics.md.
     pub values: &'static str,
 }
 
-/// What Prometheus takes a metric for.
+/// The Prometheus type of a metric.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum Kind {
     /// It only grows, until the process ends.
     Counter,
     /// It goes up and down.
     Gauge,
-    /// How often each of these was not exceeded.
+    /// A histogram with these upper bounds of buckets.
     Histogram(&'static [f64]),
 }
 
-/// What a metric says of itself.
+/// A metric's description, for scrapes and documentation.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Described {
     /// Its name, with its unit.
     pub name: &'static str,
-    /// What it is.
+    /// Its Prometheus type.
     pub kind: Kind,
-    /// A sentence about it.
+    /// Its `# HELP` text.
     pub help: &'static str,
-    /// What it is broken down by.
+    /// Its labels, in the order in which their values are passed.
     pub labels: &'static [Label],
 }
 
-/// A metric with so many labels, that is used in one way.
+/// A metric with `LABELS` labels. The marker type `Use` selects its methods.
 #[derive(Clone, Copy, Debug)]
 pub struct Metric<const LABELS: usize, Use> {
     name: &'static str,
@@ -59,16 +59,16 @@ pub struct Metric<const LABELS: usize, Use> {
     how: PhantomData<Use>,
 }
 
-/// What happens, counted where it happens.
+/// A counter that is incremented when an event happens.
 pub type Counter<const LABELS: usize> = Metric<LABELS, Counted>;
-/// How long or how much it was each time, seen where it happens.
+/// A distribution of durations or sizes, recorded when they occur.
 pub type Histogram<const LABELS: usize> = Metric<LABELS, Spread>;
-/// How many there are at present, where they come and go.
+/// A gauge that counts things in progress, updated as they begin and end.
 pub type Level<const LABELS: usize> = Metric<LABELS, Kept>;
-/// What is so at present, read when somebody asks.
+/// A gauge that is set at each scrape.
 pub type Gauge<const LABELS: usize> = Metric<LABELS, Read>;
 
-/// What has happened since the process began, read when somebody asks.
+/// A counter whose total since the process started is set at each scrape.
 pub type Sum<const LABELS: usize> = Metric<LABELS, Summed>;
 
 /// See [`Counter`].
@@ -97,7 +97,7 @@ impl<const LABELS: usize, Use> Metric<LABELS, Use> {
         Metric { name, help, labels, kind, how: PhantomData }
     }
 
-    /// What it says of itself.
+    /// Returns its description for an inventory.
     #[must_use]
     pub const fn described(&'static self) -> Described {
         Described { name: self.name, kind: self.kind, help: self.help, labels: &self.labels }
@@ -111,7 +111,7 @@ impl<const LABELS: usize, Use> Metric<LABELS, Use> {
 }
 
 impl<const LABELS: usize> Counter<LABELS> {
-    /// One of this name, which ends in `_total`.
+    /// Defines a counter. Its name ends in `_total`.
     #[must_use]
     pub const fn new(
         name: &'static str,
@@ -121,14 +121,14 @@ impl<const LABELS: usize> Counter<LABELS> {
         Metric::make(name, help, labels, Kind::Counter)
     }
 
-    /// The series of these values. It may be kept: to look it up costs more than to count.
+    /// Returns the series for these label values. Cache it on hot paths: the lookup costs more than counting.
     pub fn of<S: Into<SharedString>>(&self, values: [S; LABELS]) -> metrics::Counter {
         metrics::with_recorder(|recorder| recorder.register_counter(&self.key(values), &METADATA))
     }
 }
 
 impl<const LABELS: usize> Histogram<LABELS> {
-    /// One of this name, which ends in its unit, with these buckets.
+    /// Defines a histogram. Its name ends in its unit.
     #[must_use]
     pub const fn new(
         name: &'static str,
@@ -139,14 +139,14 @@ impl<const LABELS: usize> Histogram<LABELS> {
         Metric::make(name, help, labels, Kind::Histogram(buckets))
     }
 
-    /// The series of these values. It may be kept.
+    /// Returns the series for these label values, which may be cached.
     pub fn of<S: Into<SharedString>>(&self, values: [S; LABELS]) -> metrics::Histogram {
         metrics::with_recorder(|recorder| recorder.register_histogram(&self.key(values), &METADATA))
     }
 }
 
 impl<const LABELS: usize> Level<LABELS> {
-    /// One of this name, which ends in its unit if it has one.
+    /// Defines the gauge. Its name ends in its unit, if it has one.
     #[must_use]
     pub const fn new(
         name: &'static str,
@@ -156,13 +156,13 @@ impl<const LABELS: usize> Level<LABELS> {
         Metric::make(name, help, labels, Kind::Gauge)
     }
 
-    /// One more, until what is returned is dropped.
+    /// Increments the gauge until the result is dropped.
     #[must_use]
     pub fn enter<S: Into<SharedString>>(&self, values: [S; LABELS]) -> Present {
         self.of(values).enter()
     }
 
-    /// The series of these values. It may be kept.
+    /// Returns the series for these label values, which may be cached.
     pub fn of<S: Into<SharedString>>(&self, values: [S; LABELS]) -> Attendance {
         let key = self.key(values);
         Attendance(metrics::with_recorder(|recorder| recorder.register_gauge(&key, &METADATA)))
@@ -174,7 +174,7 @@ impl<const LABELS: usize> Level<LABELS> {
 pub struct Attendance(metrics::Gauge);
 
 impl Attendance {
-    /// One more, until what is returned is dropped.
+    /// Increments the gauge until the result is dropped.
     #[must_use]
     pub fn enter(&self) -> Present {
         self.0.increment(1.0);
@@ -182,7 +182,7 @@ impl Attendance {
     }
 }
 
-/// Something that is counted in a [`Level`] while it is there.
+/// Decrements its [`Level`] when dropped.
 pub struct Present(metrics::Gauge);
 
 impl Drop for Present {
@@ -192,7 +192,7 @@ impl Drop for Present {
 }
 
 impl<const LABELS: usize> Gauge<LABELS> {
-    /// One of this name, which ends in its unit if it has one.
+    /// Defines a gauge. Its name ends in its unit, if it has one.
     #[must_use]
     pub const fn new(
         name: &'static str,
@@ -202,7 +202,7 @@ impl<const LABELS: usize> Gauge<LABELS> {
         Metric::make(name, help, labels, Kind::Gauge)
     }
 
-    /// Says what it is, within [`Recorder::read`](crate::Recorder::read).
+    /// Sets the value. Call it within [`Recorder::read`](crate::Recorder::read).
     pub fn set<S: Into<SharedString>>(&self, values: [S; LABELS], value: impl Number) {
         let key = self.key(values);
         let gauge = metrics::with_recorder(|recorder| recorder.register_gauge(&key, &METADATA));
@@ -211,7 +211,7 @@ impl<const LABELS: usize> Gauge<LABELS> {
 }
 
 impl<const LABELS: usize> Sum<LABELS> {
-    /// One of this name, which ends in `_total`.
+    /// Defines the counter. Its name ends in `_total`.
     #[must_use]
     pub const fn new(
         name: &'static str,
@@ -221,7 +221,7 @@ impl<const LABELS: usize> Sum<LABELS> {
         Metric::make(name, help, labels, Kind::Counter)
     }
 
-    /// Says how much it is, within [`Recorder::read`](crate::Recorder::read).
+    /// Sets the total. Call it within [`Recorder::read`](crate::Recorder::read).
     pub fn set<S: Into<SharedString>>(&self, values: [S; LABELS], value: u64) {
         let key = self.key(values);
         let sum = metrics::with_recorder(|recorder| recorder.register_counter(&key, &METADATA));
@@ -229,9 +229,9 @@ impl<const LABELS: usize> Sum<LABELS> {
     }
 }
 
-/// What a gauge can hold.
+/// A value that a gauge can hold.
 pub trait Number {
-    /// It, as Prometheus has it.
+    /// Converts it for Prometheus: durations to seconds, booleans to 0 or 1.
     fn to_f64(self) -> f64;
 }
 

@@ -1,4 +1,4 @@
-//! Where what happens is counted, and how an answer to a scrape is made.
+//! Records metrics and renders the response to a scrape.
 
 use std::{sync::OnceLock, time::Duration};
 
@@ -6,8 +6,7 @@ use metrics_exporter_prometheus::{Matcher, PrometheusBuilder, PrometheusHandle};
 
 use crate::{Described, Kind};
 
-/// The recorder of this process. Nodes that share a process share it: what happens in one of them is counted for
-/// all.
+/// The recorder of this process. Nodes in one process share it, so their counts add up.
 #[derive(Clone)]
 pub struct Recorder {
     inventory: &'static [&'static [Described]],
@@ -15,8 +14,8 @@ pub struct Recorder {
 }
 
 impl Recorder {
-    /// Starts to count, by these inventories. Later calls in a process get what the first one made; none when
-    /// another program's recorder is there already.
+    /// Installs the global recorder for these inventories. Later calls return the same one. `None` if another recorder
+    /// is installed.
     #[must_use]
     pub fn start(inventory: &'static [&'static [Described]]) -> Option<Recorder> {
         static STARTED: OnceLock<Option<PrometheusHandle>> = OnceLock::new();
@@ -31,7 +30,7 @@ impl Recorder {
         started.clone().map(|counted| Recorder { inventory, counted })
     }
 
-    /// An answer to a scrape: what was counted, and what `sample` sets now.
+    /// Renders a scrape: the recorded metrics, and the gauges that `sample` sets now.
     #[must_use]
     pub fn read(&self, sample: impl FnOnce()) -> String {
         let sampled = PrometheusBuilder::new().build_recorder();
@@ -43,8 +42,8 @@ impl Recorder {
     }
 }
 
-/// Puts what histograms were told into their buckets now and then: until then each value is kept, and perhaps nobody
-/// ever scrapes this process.
+/// Drains histogram samples into their buckets every 5 s. Otherwise they would pile up in a process that is never
+/// scraped.
 fn keep(handle: PrometheusHandle) {
     const INTERVAL: Duration = Duration::from_secs(5);
     let kept = std::thread::Builder::new().name("metrics".to_owned()).spawn(move || {
@@ -53,7 +52,7 @@ fn keep(handle: PrometheusHandle) {
             handle.run_upkeep();
         }
     });
-    // Without it a scrape does the same.
+    // If the thread cannot start, scrapes still drain them.
     drop(kept);
 }
 
@@ -79,7 +78,7 @@ fn describe(inventory: &[&[Described]]) {
     }
 }
 
-/// Inventories as a table in Markdown, by name.
+/// Renders inventories as a Markdown table, sorted by name.
 #[must_use]
 pub fn render(inventory: &[&[Described]]) -> String {
     let mut metrics: Vec<&Described> = inventory.iter().copied().flatten().collect();
@@ -112,7 +111,7 @@ mod tests {
         &[&[COUNTED.described(), TOOK.described(), THERE.described(), READ.described()]];
 
     #[test]
-    fn what_happens_stays_and_what_is_belongs_to_its_answer() {
+    fn counters_persist_and_gauges_last_one_scrape() {
         let recorder = Recorder::start(INVENTORY).unwrap();
         COUNTED.of(["a"]).increment(2);
         TOOK.of::<&str>([]).record(1.5);

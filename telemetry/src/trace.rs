@@ -1,8 +1,8 @@
-//! Traces: who asked for what, and how long each part of it took, on every node that had a part in it.
+//! Distributed tracing with OpenTelemetry.
 //!
-//! A [`Trace`] travels with what it belongs to: in a request's `traceparent`, in the entry of the log, in the
-//! operation. So no span is held open while an operation goes from node to node: each node tells what it did, when
-//! that has ended, and the collector puts the pieces together.
+//! A [`Trace`] context travels in a request's `traceparent`, in the log entry and in the operation. So no span stays
+//! open while an operation moves between nodes: each node exports its own spans when they end, and the collector joins
+//! them.
 
 use std::{
     borrow::Cow,
@@ -43,9 +43,9 @@ pub(crate) static SPANS: Counter<1> = Counter::new(
 
 /// Spans that may wait for the collector; more are dropped.
 const QUEUE: usize = 8_192;
-/// How often they are sent.
+/// Interval between exports.
 const INTERVAL: Duration = Duration::from_secs(1);
-/// How long the collector may take.
+/// Timeout of an export.
 const PATIENCE: Duration = Duration::from_secs(10);
 
 static TELLER: OnceLock<Teller> = OnceLock::new();
@@ -53,18 +53,18 @@ static TELLER: OnceLock<Teller> = OnceLock::new();
 struct Teller {
     processor: BatchSpanProcessor,
     scope: InstrumentationScope,
-    /// Of all random numbers of 56 bits, those below this are of traces that are told.
+    /// Sampling threshold: a trace is sampled if the low 56 bits of its id are below it.
     below: u64,
 }
 
-/// Where traces go.
+/// The collector and sampling rate for traces.
 #[derive(Clone, Debug)]
 pub struct Options {
     /// The collector's gRPC address, `http://…` or `https://…`.
     pub endpoint: String,
-    /// The certificates that a collector behind TLS is trusted by, PEM.
+    /// CA certificates for a collector with TLS, PEM.
     pub authority: Option<String>,
-    /// Of a hundred calls that bring no decision along, so many are told.
+    /// Percentage of requests to trace, 0 to 100, unless the caller has decided.
     pub percent: f64,
     /// The node; none when several share a process.
     pub node: Option<String>,
@@ -72,10 +72,10 @@ pub struct Options {
     pub version: &'static str,
 }
 
-/// Begins to tell spans. It wants a Tokio runtime, and is done once in a process.
+/// Starts exporting spans. Needs a Tokio runtime, and works once in a process.
 ///
 /// # Errors
-/// When the address or the certificates cannot be used. A collector that does not answer is no error.
+/// If the address or certificates are invalid, or it was started before. An unreachable collector is no error.
 pub fn start(options: Options) -> Result<(), String> {
     let mut exporter = opentelemetry_otlp::SpanExporter::builder()
         .with_tonic()
@@ -116,10 +116,10 @@ fn threshold(percent: f64) -> u64 {
     (percent.clamp(0.0, 100.0) / 100.0 * (1_u64 << 56) as f64) as u64
 }
 
-/// Sends what waits, for five seconds at most. It blocks.
+/// Flushes queued spans, blocking for 5 s at most.
 pub fn stop() {
     if let Some(teller) = TELLER.get() {
-        // Nothing is left to tell it to.
+        // The process is exiting, so errors are ignored.
         let _ = teller.processor.shutdown();
     }
 }
@@ -128,24 +128,25 @@ tokio::task_local! {
     static CURRENT: Trace;
 }
 
-/// What the present task works for, if anybody knows.
+/// Returns the current task's trace context, if it has one.
 #[must_use]
 pub fn current() -> Option<Trace> {
     CURRENT.try_with(|trace| *trace).ok()
 }
 
-/// Does `work` for `trace`: it is [`current`] there.
+/// Runs `work` with `trace` as the [`current`] context.
 pub async fn within<F: Future>(trace: Trace, work: F) -> F::Output {
     CURRENT.scope(trace, work).await
 }
 
-/// Where a request is that brings this place along, and the span that it is below: 0 when a trace begins with it.
+/// Returns the context for a request and its parent span's id. Without an incoming context it starts a trace, with
+/// parent 0.
 #[must_use]
 pub fn enter(brought: Option<Trace>) -> (Trace, u64) {
     brought.map_or_else(|| (begin(), 0), |above| (Trace { span: random(), ..above }, above.span))
 }
 
-/// A trace that begins here. Whether it is told follows from its id, as elsewhere in OpenTelemetry.
+/// Starts a trace. Sampling follows from its id, as usual in OpenTelemetry.
 fn begin() -> Trace {
     let id = u128::from(random()) << 64 | u128::from(random());
     let low = u64::try_from(id & ((1 << 56) - 1)).unwrap_or(0);
@@ -153,7 +154,7 @@ fn begin() -> Trace {
     Trace { id: TraceId(id.max(1)), span: random(), sampled }
 }
 
-/// Never 0. Seeded by the kernel, also where the clock stands still.
+/// Returns a random number, never 0. Seeded by the kernel, so it also works with a frozen clock.
 fn random() -> u64 {
     use std::cell::RefCell;
     thread_local! {
@@ -163,7 +164,7 @@ fn random() -> u64 {
     SOURCE.with_borrow_mut(|source| source.u64(1..))
 }
 
-/// A part of a trace. It is told when it is dropped, as it is then.
+/// A span, which is exported when dropped.
 pub struct Span {
     place: Trace,
     parent: u64,
@@ -176,13 +177,13 @@ pub struct Span {
 }
 
 impl Span {
-    /// One that begins now, below `parent`, if that is told.
+    /// Starts a child of `parent`. `None` if the trace is not sampled or tracing is off.
     #[must_use]
     pub fn below(parent: Trace, name: impl Into<Cow<'static, str>>) -> Option<Span> {
         Span::at(Trace { span: random(), ..parent }, parent.span, name)
     }
 
-    /// One whose own place is known. `parent` is 0 where a trace begins.
+    /// Starts a span with a given context. `parent` is 0 for a root span.
     #[must_use]
     pub fn at(place: Trace, parent: u64, name: impl Into<Cow<'static, str>>) -> Option<Span> {
         (place.sampled && TELLER.get().is_some()).then(|| Span {
@@ -197,20 +198,20 @@ impl Span {
         })
     }
 
-    /// Its own place, for whatever is done as a part of it.
+    /// Returns its context, for child spans.
     #[must_use]
     pub fn place(&self) -> Trace {
         self.place
     }
 
-    /// It answers a caller of this node.
+    /// Marks it as a server span.
     #[must_use]
     pub fn answers(mut self) -> Span {
         self.kind = SpanKind::Server;
         self
     }
 
-    /// When it began and ended, Unix milliseconds.
+    /// Sets its start and end, Unix milliseconds.
     #[must_use]
     pub fn between(mut self, begun_ms: u64, ended_ms: u64) -> Span {
         let time = |ms: u64| SystemTime::UNIX_EPOCH + Duration::from_millis(ms);
@@ -218,17 +219,17 @@ impl Span {
         self
     }
 
-    /// Says something of it.
+    /// Adds an attribute.
     pub fn say(&mut self, name: &'static str, value: impl Into<String>) {
         self.attributes.push(KeyValue::new(name, value.into()));
     }
 
-    /// It is not told after all.
+    /// Prevents its export.
     pub fn forget(&mut self) {
         self.place.sampled = false;
     }
 
-    /// It did not do what it should.
+    /// Sets its status to error.
     pub fn fail(&mut self, why: impl Into<Cow<'static, str>>) {
         self.status = Status::error(why);
     }
@@ -262,7 +263,7 @@ impl Drop for Span {
     }
 }
 
-/// Counts what becomes of spans, and says once when the collector does not take them.
+/// An exporter that counts sent and failed spans, and logs once when exports begin to fail.
 #[derive(Debug)]
 struct Counted {
     exporter: opentelemetry_otlp::SpanExporter,
