@@ -1,7 +1,8 @@
-//! The public API: gRPC and REST on one TLS port, the same answer for both.
+//! The public API: gRPC and REST on one TLS port, with the same responses.
 //!
-//! The way of a request: [`measure`] (counts it, whatever becomes of it) → [`auth`] (who asks, how often, and whether they
-//! may) → the noun's handler, which reads through the [`gate`] what its caller may see, and has changes decided ([`change`]).
+//! A request passes [`measure`] (metrics and traces), [`auth`] (authentication, rate limits, authorization) and then
+//! the resource's handler. Handlers read through [`gate`], which shows only what the caller may see, and propose
+//! through [`change`].
 
 // The handlers.
 mod service;
@@ -62,12 +63,12 @@ const BODY_BYTES_MAX: usize = 1 << 20;
 /// The result of a call. Changes respond with their outcome.
 type Reply<M = v1::Outcome> = Result<tonic::Response<M>, Status>;
 
-/// What handlers work with.
+/// The state that all handlers share.
 #[derive(Clone)]
 pub struct Api {
-    /// The cluster, as far as a caller may see and change it.
+    /// Access to the cluster with the caller's rights.
     pub(crate) gate: Gate,
-    /// This node's files: the authority signs those who join.
+    /// This node's identity and keys. The authority signs the certificates of joining nodes.
     pub(crate) files: Arc<Files>,
     /// The machines this node drives: their consoles are read here.
     pub(crate) hosts: Vec<Arc<actors::LocalHost>>,
@@ -75,38 +76,38 @@ pub struct Api {
     pub(crate) zones: actors::Zones,
     /// This node's copies of images.
     pub(crate) images: Arc<actors::ImageFiles>,
-    /// The lines to guests' consoles and screens that go through this node.
+    /// Open connections through this node to guests' consoles and screens.
     pub(crate) lines: line::Lines,
-    /// Tickets for websockets that nobody has used yet.
+    /// Unused websocket tickets.
     pub(crate) tickets: ticket::Tickets,
-    /// Whether the node stops. Websockets end by themselves then: the listener has let go of them.
+    /// Whether the node is stopping. Websockets watch this, because the listener no longer owns them.
     pub(crate) stopped: tokio::sync::watch::Receiver<bool>,
-    /// So many files may come at one time.
+    /// Limits concurrent uploads.
     pub(crate) uploads: Arc<Places>,
-    /// Files that come in pieces, each by a request of its own.
+    /// Chunked uploads in progress, with one request for each chunk.
     pub(crate) pieces: service::Pieces,
-    /// So many streams of changes may be open at one time.
+    /// Limits open change streams.
     pub(crate) streams: Arc<Places>,
-    /// So many may watch at one time.
+    /// Limits open watches.
     pub(crate) watches: Arc<Places>,
-    /// So many backups may be made at one time.
+    /// Limits concurrent backups.
     pub(crate) backups: Arc<tokio::sync::Semaphore>,
-    /// What those who watch are told.
+    /// Cache of converted events, shared by all watchers.
     pub(crate) shown: Arc<visible::Shown>,
-    /// How often somebody may ask.
+    /// Request rates by address and by project.
     pub(crate) limits: Arc<auth::RateLimits>,
     /// Connections to the other nodes.
     pub(crate) connections: relay::Connections,
-    /// What this node has measured of its hosts.
+    /// Usage samples of this node's hosts and VMs.
     pub(crate) monitor: Arc<actors::Monitor>,
-    /// The identity providers with which people sign in.
+    /// The identity providers with which users sign in.
     pub(crate) sign_ins: Arc<SignIns>,
     /// The data directory.
     pub(crate) directory: PathBuf,
 }
 
 impl Api {
-    /// What the caller may see, as fresh as the request wants it.
+    /// Reads the state that the caller may see, with the requested freshness.
     async fn view(&self, freshness: Option<&v1::Freshness>) -> Result<Visible, Status> {
         let consistency = match freshness {
             Some(v1::Freshness { min_revision: revision @ 1.., .. }) => {
@@ -137,7 +138,7 @@ pub(crate) fn rate_limits(per_second: std::num::NonZeroU32) -> Arc<auth::RateLim
     Arc::new(auth::RateLimits::new(per_second))
 }
 
-/// The whole of the API as one service. What asks for no call of the API is served from the store itself.
+/// Builds the whole API as one service. Paths that are not API calls, such as `/readyz`, use the store directly.
 pub(crate) fn router(api: Api, store: Store) -> axum::Router {
     let (health, health_service) = tonic_health::server::health_reporter();
     drop(health);

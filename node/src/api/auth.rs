@@ -1,5 +1,5 @@
-//! Who asks, and whether they may: one layer in front of gRPC and REST alike. What a call needs is declared in its .proto
-//! file.
+//! Authentication and authorization, as one layer in front of gRPC and REST. Each call declares the role that it needs
+//! in its .proto file.
 
 mod cookie;
 mod identity;
@@ -36,22 +36,22 @@ use identity::identify;
 
 use super::{Gate, discovery, errors, pages, rest, websocket};
 
-/// A caller that has shown who it is.
+/// An authenticated caller.
 #[derive(Clone, Debug)]
 pub(crate) struct Caller {
     pub(crate) principal: Principal,
     pub(crate) rights: Rights,
-    /// The session that was shown instead of a credential.
+    /// The session, if the caller presented one instead of a credential.
     pub(crate) session: Option<SessionKey>,
 }
 
 tokio::task_local! {
-    /// Set around the handler, for both faces. A returned stream is polled outside: it reads this
-    /// before it is returned.
+    /// Set while the handler runs, for gRPC and REST. A returned stream is polled outside this scope, so the handler
+    /// must read the caller first.
     static CALLER: Caller;
 }
 
-/// Who asks.
+/// Returns the caller of the current request.
 pub(crate) fn caller() -> Result<Caller, Status> {
     CALLER.try_with(Clone::clone).map_err(|_| missing())
 }
@@ -61,7 +61,7 @@ fn missing() -> Status {
 }
 
 impl Caller {
-    /// Refuses what the caller may not do.
+    /// Checks the caller's role and scope.
     pub(crate) fn may(&self, needs: Needs) -> Result<(), Status> {
         let Needs::Role(least, reach) = needs else { return Ok(()) };
         let Rights { role, scope } = &self.rights;
@@ -76,12 +76,12 @@ impl Caller {
     }
 }
 
-/// Why a credential for one project is refused where one for the cluster is needed.
+/// The error message for a project credential where a cluster role is needed.
 pub(super) fn too_narrow(project: &Name) -> String {
     format!("this needs a role in the cluster; the credential has one in project {project} only")
 }
 
-/// What a request needs of its caller. `/metrics` is open to the machine itself.
+/// Returns the authorization that a request needs. `/metrics` needs none from loopback.
 fn needs(verb: &Verb, path: &str, is_here: bool) -> Needs {
     if let Some(method) = Method::of(verb.as_str(), path) {
         return method.needs;
@@ -92,12 +92,12 @@ fn needs(verb: &Verb, path: &str, is_here: bool) -> Needs {
         | "/openapi.json"
         | "/grpc.health.v1.Health/Check"
         | "/grpc.health.v1.Health/Watch" => Needs::Nothing,
-        // It carries a ticket, which speaks for whoever was given it.
+        // Its ticket authenticates it.
         websocket::PATH => Needs::Nothing,
         "/metrics" if is_here => Needs::Nothing,
         "/metrics" | discovery::PATH => Needs::Role(Role::Viewer, Reach::Cluster),
         _ if pages::has(verb, path) => Needs::Nothing,
-        // The descriptions of the API, and paths where nothing is.
+        // The API's descriptions, and unknown paths.
         _ => Needs::Role(Role::Viewer, Reach::Project),
     }
 }
@@ -123,17 +123,17 @@ pub(crate) async fn admit(
     let needs = needs(request.method(), request.uri().path(), address.is_loopback());
     let brings_secret = matches!(needs, Needs::JoinToken | Needs::SignIn);
     let open = brings_secret || needs == Needs::Nothing;
-    // What it brings may be as wrong as a credential.
+    // Join tokens and sign-in secrets can be guessed too, so the stricter limit applies.
     if brings_secret && let Err(status) = limits.count_failed(address) {
         return refuse(status);
     }
-    // The page of somebody else must not sign a browser in either.
+    // Prevents login CSRF: another site must not sign a browser in.
     if needs == Needs::SignIn && !grpc && !cookie::is_own_page(&request) {
         return refuse(errors::denied(
             "send the header `x-novacron-ui: 1`, and from a browser only the page's own origin",
         ));
     }
-    // This node may not have heard of the credential yet: it has just started, or is behind.
+    // This node may not have the credential yet, if it has just started or is behind.
     if matches!(identified, Err(Unidentified::Unknown(_))) && !open {
         if let Err(status) = limits.count_failed(address) {
             return refuse(status);
@@ -141,7 +141,7 @@ pub(crate) async fn admit(
         let newest = store.read(Consistency::Linearizable);
         identified = match tokio::time::timeout(CATCH_UP_TIMEOUT, newest).await {
             Ok(Ok(view)) => identify(&view, request.headers()),
-            // It cannot tell a wrong credential from a new one.
+            // Without a fresh state, a wrong credential looks like a new one.
             Ok(Err(_)) | Err(_) => Err(Unidentified::Refused(Box::new(errors::status(
                 Code::Unavailable,
                 "the credential is not known to this node, which cannot ask the others; try another",
@@ -157,7 +157,7 @@ pub(crate) async fn admit(
             }
             Err(status) => refuse(status),
         },
-        // Whom nobody knows keeps nobody waiting: a stream's answer has begun by then.
+        // Anonymous requests have a timeout. For a stream it covers only the start of the response.
         Err(_) if open => match tokio::time::timeout(STRANGERS_PATIENCE, next.run(request)).await {
             Ok(response) => response,
             Err(_) => refuse(Status::deadline_exceeded("the request was not answered in time")),
@@ -171,7 +171,7 @@ const STRANGERS_PATIENCE: Duration = Duration::from_secs(30);
 /// How long a request with an unknown credential waits for this node to catch up.
 const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Does something in a caller's name.
+/// Runs a future as this caller.
 pub(crate) async fn scope<T>(caller: Caller, what: impl Future<Output = T>) -> T {
     CALLER.scope(caller, what).await
 }
@@ -181,7 +181,7 @@ pub(crate) fn is_grpc(headers: &HeaderMap) -> bool {
     kind.is_some_and(|kind| kind.as_bytes().starts_with(b"application/grpc"))
 }
 
-/// Keeps the deadline that a caller of gRPC has set, up to the answer's headers.
+/// Enforces the caller's `grpc-timeout`, up to the response's headers.
 pub(crate) async fn in_time(request: Request, next: Next) -> Response {
     let Some(limit) = timeout_of(request.headers()) else { return next.run(request).await };
     match tokio::time::timeout(limit, next.run(request)).await {
@@ -212,7 +212,7 @@ pub(super) mod tests {
 
     use super::*;
 
-    /// Somebody with a role in a project, or in the cluster if that has no name.
+    /// An operator in a project, or in the cluster if `project` is empty.
     pub(in crate::api) fn caller(project: &str) -> Caller {
         let scope = Name::new(project).map_or(Scope::Cluster, Scope::Project);
         let id = CredentialId::from_untyped_uuid(uuid::Uuid::nil());
@@ -220,7 +220,7 @@ pub(super) mod tests {
         Caller { principal: Principal::Credential(id), rights, session: None }
     }
 
-    /// Both faces go by the path. What nobody declared needs a credential, whatever it is.
+    /// gRPC and REST are both matched by path. Undeclared paths need a credential, except the dashboard's.
     #[test]
     fn a_request_needs_what_its_call_declares() {
         let viewer = |reach| Needs::Role(Role::Viewer, reach);

@@ -1,4 +1,4 @@
-//! Changes: from a message to a decided command.
+//! Turns request messages into commands and proposes them.
 
 use domain::{
     Revision,
@@ -13,7 +13,7 @@ use tonic::{Response, Status};
 
 use super::{Api, Reply, errors, visible::Visible};
 
-/// A fresh id.
+/// Generates a UUIDv7.
 pub(crate) fn mint<K: TypedUuidKind>() -> TypedUuid<K> {
     TypedUuid::from_untyped_uuid(uuid::Uuid::now_v7())
 }
@@ -44,7 +44,7 @@ impl Api {
         let since = Revision::from_u64(mutation.since_revision);
         let command = match self.build(since, &|seen, id| build(message, seen, id)).await {
             Ok(command) => command,
-            // A retry may name what its own first attempt has removed.
+            // A retry may name an object that its first attempt deleted.
             Err(refused) => return self.answered(request.as_ref()).await?.ok_or(refused),
         };
         if mutation.validate_only {
@@ -73,8 +73,8 @@ impl Api {
         Ok(self.view(None).await?.answered(request)?.map(answer))
     }
 
-    /// Names become ids in a view that holds what the client has seen; what is not found there is
-    /// looked for in the newest.
+    /// Builds the command, resolving names in a view at least as new as the client has seen. If that fails, tries again
+    /// in the newest view.
     async fn build(
         &self,
         since: Revision,
@@ -108,17 +108,17 @@ fn request(
     Ok(Some(Request { id, digest, since }))
 }
 
-/// The answer as both faces send it.
+/// Converts an outcome to the response for gRPC and REST.
 pub(crate) fn answer(outcome: Outcome) -> Response<v1::Outcome> {
     Response::new(outcome.into())
 }
 
-/// What an etag of 0 means: whatever is there.
+/// Reads an etag; 0 matches any version.
 pub(crate) fn etag(etag: u64) -> Option<Revision> {
     (etag > 0).then(|| Revision::from_u64(etag))
 }
 
-/// There is none of that name or id.
+/// The error for an unknown name or id.
 pub(crate) fn not_found(noun: &str, text: &str) -> Rejected {
     let text: String = text.chars().take(64).collect();
     Rejected::new(Reason::NotFound, format!("there is no {noun} {text}"))

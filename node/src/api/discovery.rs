@@ -1,4 +1,4 @@
-//! Tells Prometheus where to look: its HTTP service discovery.
+//! Prometheus HTTP service discovery.
 
 use axum::{
     Json,
@@ -13,10 +13,10 @@ use tonic::Status;
 use super::{errors, gate::Gate, rest};
 
 pub(super) const PATH: &str = "/v1/prometheus/sd";
-/// The label of a VM that says where its own exporter listens.
+/// The VM label with the address of the VM's own exporter.
 const ADDRESS: &str = "metrics-address";
 
-/// What is asked for.
+/// The query string.
 #[derive(Deserialize)]
 pub(super) struct Wanted {
     #[serde(default)]
@@ -46,7 +46,7 @@ fn unknown(of: &str) -> Status {
     errors::status(tonic::Code::InvalidArgument, &message, "INVALID")
 }
 
-/// Its name: several clusters may be in one Prometheus.
+/// The cluster's name, as a label: one Prometheus may scrape several clusters.
 fn cluster(state: &State) -> &str {
     state.cluster.as_ref().map_or("", |cluster| cluster.name.as_str())
 }
@@ -67,7 +67,7 @@ fn nodes(state: &State) -> Vec<Value> {
     state.nodes.values().map(|node| group(node)).collect()
 }
 
-/// VMs that say where their own exporter listens, by a label.
+/// Returns the VMs that have the [`ADDRESS`] label.
 fn vms(state: &State) -> Vec<Value> {
     let group = |vm: &domain::vm::Vm| {
         let address = vm.spec.labels.iter().find(|(name, _)| name.as_str() == ADDRESS)?.1;
@@ -82,7 +82,7 @@ fn vms(state: &State) -> Vec<Value> {
             labels.insert("__meta_novacron_host".to_owned(), host.name.as_str().into());
         }
         for (name, value) in &vm.spec.labels {
-            // Prometheus' names have no dashes and no dots.
+            // Prometheus label names cannot contain dashes, dots or slashes.
             let name = name.as_str().replace(['-', '.', '/'], "_");
             labels.insert(format!("__meta_novacron_label_{name}"), value.as_str().into());
         }

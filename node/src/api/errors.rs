@@ -1,4 +1,4 @@
-//! How failures leave: a status code, a sentence, a stable reason, and the fields at fault.
+//! Converts errors to gRPC statuses, with a code, a message, a stable reason and the invalid fields.
 
 use domain::{
     event::Compacted,
@@ -9,7 +9,7 @@ use std::collections::HashMap;
 use tonic::{Code, Status};
 use tonic_types::{ErrorDetails, StatusExt};
 
-/// The domain in which our reasons are unique.
+/// `ErrorInfo.domain` of all reasons.
 pub(super) const DOMAIN: &str = "novacron";
 
 pub(super) fn status(code: Code, message: &str, reason: &str) -> Status {
@@ -21,7 +21,7 @@ fn with(code: Code, message: &str, reason: &str, mut details: ErrorDetails) -> S
     Status::with_error_details(code, message.to_owned(), details)
 }
 
-/// How a refusal leaves.
+/// Converts a rejection by the state machine to a status.
 #[must_use]
 pub fn rejected(rejected: Rejected) -> Status {
     let code = match (rejected.reason, rejected.reason.category()) {
@@ -42,7 +42,8 @@ pub fn rejected(rejected: Rejected) -> Status {
     with(code, &rejected.message, rejected.reason.code(), details)
 }
 
-/// A refusal where commands are built as well as where calls are answered: `?` makes of it what is returned there.
+/// A rejection that `?` converts to either `Rejected` or `Status`, for helpers that command builders and handlers
+/// share.
 #[derive(Debug)]
 pub(super) struct Refused(Rejected);
 
@@ -77,7 +78,7 @@ pub(crate) fn proposed(error: ProposeError) -> Status {
     }
 }
 
-/// A read that could not be served.
+/// The error for a read that could not be served.
 pub(crate) fn read(error: ReadError) -> Status {
     match error {
         ReadError::Unavailable(_) => status(Code::Unavailable, &error.to_string(), "NOT_FRESH"),
@@ -85,22 +86,22 @@ pub(crate) fn read(error: ReadError) -> Status {
     }
 }
 
-/// A watch from before the ring.
+/// The error for a watch whose revision is older than the kept events.
 pub(crate) fn compacted(error: Compacted) -> Status {
     status(Code::OutOfRange, &error.to_string(), "COMPACTED")
 }
 
-/// A caller whom nobody knows.
+/// The error for a missing or invalid credential.
 pub(crate) fn unauthenticated(message: &str) -> Status {
     status(Code::Unauthenticated, message, Reason::Unauthenticated.code())
 }
 
-/// A caller who may not.
+/// The error for a caller without the needed role.
 pub(crate) fn denied(message: &str) -> Status {
     status(Code::PermissionDenied, message, Reason::PermissionDenied.code())
 }
 
-/// A caller who asks too often; `whose` says what is counted together.
+/// The error for an exceeded rate limit. The first argument names the limit, such as "from this address".
 pub(crate) fn too_many(whose: &str, wait: std::time::Duration) -> Status {
     let mut details = ErrorDetails::new();
     details.set_retry_info(Some(wait));

@@ -1,7 +1,7 @@
-//! Filters and orders of lists, on the rows as the API shows them: one language for all nouns.
+//! Filtering and ordering of lists. One syntax covers all resources, and applies to rows as the API shows them.
 //!
-//! `phase=running AND labels.tier!=gold AND name:web`; `=` equals, `!=` differs, `:` contains.
-//! Fields may be written as in the .proto files or as in JSON; `labels` is short for `spec.labels`.
+//! `phase=running AND labels.tier!=gold AND name:web`; `=` equals, `!=` differs, `:` contains. Fields may be written as
+//! in the .proto files or as in JSON; `labels` is short for `spec.labels`.
 
 use domain::rejected::Rejected;
 use proto::convert::invalid;
@@ -15,7 +15,7 @@ use pick::text_at;
 const TERMS_MAX: usize = 16;
 const BYTES_MAX: usize = 1_024;
 
-/// A filter that was read.
+/// A parsed filter.
 #[derive(Debug, Default)]
 pub(super) struct Filter(Vec<Term>);
 
@@ -85,7 +85,7 @@ impl Filter {
     }
 }
 
-/// An order that was read: a path, and whether the greatest comes first.
+/// A parsed `order_by`.
 #[derive(Debug)]
 pub(super) struct Order {
     path: Vec<String>,
@@ -93,7 +93,7 @@ pub(super) struct Order {
 }
 
 impl Order {
-    /// Reads an order for rows of `message`; empty is none.
+    /// Parses an order for rows of `message`. An empty text gives `None`.
     pub(super) fn parse(text: &str, message: &str) -> Result<Option<Order>, Rejected> {
         let text = text.trim();
         if text.is_empty() {
@@ -107,7 +107,7 @@ impl Order {
         Ok(Some(Order { path, descending }))
     }
 
-    /// What rows are ordered by: numbers by value, all else by its text.
+    /// Returns a row's sort key. Numbers sort by value, everything else as text.
     pub(super) fn key<T: Serialize>(&self, row: &T) -> String {
         let text = text_at(row, &self.path);
         match text.parse::<u64>() {
@@ -130,18 +130,18 @@ pub fn try_out(text: &str) {
     }
 }
 
-/// The API's own description.
+/// The parsed OpenAPI document.
 pub(super) static DOCUMENT: std::sync::LazyLock<Value> =
     std::sync::LazyLock::new(|| serde_json::from_str(proto::OPENAPI).unwrap_or_default());
 
-/// Whether a value seems to hold another comparison, joined by what this language does not have.
+/// Whether a value seems to contain another comparison, joined by an unsupported operator.
 fn goes_on(wanted: &str) -> bool {
     let joins = [" and ", " or ", " OR ", " && ", " || "];
     let rest = joins.iter().filter_map(|join| wanted.split_once(join));
     !wanted.starts_with('"') && rest.into_iter().any(|(_, rest)| rest.contains(['=', '!', ':']))
 }
 
-/// What may be meant by a field that rows of `message` do not have: one of their spec, or a label.
+/// Suggests a field of the spec, or a label, for a field that `message` lacks.
 fn hint(field: &str, message: &str) -> String {
     let in_spec = format!("spec.{field}");
     if !field.contains('.') && path(&in_spec, message).is_ok() {
@@ -153,7 +153,7 @@ fn hint(field: &str, message: &str) -> String {
     }
 }
 
-/// A field's path in the JSON of `message`, checked against the API's own description.
+/// Resolves a field to its path in the JSON of `message`, checked against the OpenAPI document.
 fn path(field: &str, message: &str) -> Result<Vec<String>, String> {
     let mut schema = &DOCUMENT["components"]["schemas"][message];
     // Hosts have labels of their own, VMs have them in their spec.
@@ -217,7 +217,7 @@ mod tests {
     }
 
     #[test]
-    fn the_table() {
+    fn filters_match_rows_and_invalid_ones_are_refused() {
         let row = json!({"name": "web-1", "phase": "running", "restartNeeded": true,
             "spec": {"vcpus": 2, "labels": {"tier": "gold", "app.kubernetes.io/name": "web",
             "Env": "test"}}});
@@ -251,7 +251,7 @@ mod tests {
         }
     }
 
-    /// `novacron … list --help` has examples for each noun.
+    /// `novacron … list --help` has examples for each resource.
     #[test]
     fn filters_in_help_texts_are_understood() {
         let nouns =
@@ -279,7 +279,7 @@ mod tests {
     }
 
     #[test]
-    fn a_field_without_its_prefix_is_recognised() {
+    fn field_without_its_prefix_gets_a_hint() {
         let check = |filter: &str, message: &str, hint: Option<&str>| {
             let refused = Filter::parse(filter, message).unwrap_err().message;
             let found = refused.split_once("did you mean ").map(|(_, hint)| hint);

@@ -1,4 +1,5 @@
-//! The one way from handlers to the cluster: it shows them what their caller may see, and proposes in the caller's name.
+//! The handlers' only access to the cluster. Reads show what the caller may see, and commands are proposed as the
+//! caller.
 
 mod join;
 mod session;
@@ -23,7 +24,7 @@ use super::{
     visible::Visible,
 };
 
-/// See the module.
+/// The store, restricted to the current caller's rights.
 #[derive(Clone)]
 pub(crate) struct Gate(Store);
 
@@ -32,24 +33,24 @@ impl Gate {
         Gate(store)
     }
 
-    /// The state as fresh as is asked, as far as the caller may see it.
+    /// Reads the state that the caller may see, with this consistency.
     pub(super) async fn read(&self, consistency: Consistency) -> Result<Visible, Status> {
         let caller = auth::caller()?;
         let view = self.0.read(consistency).await.map_err(errors::read)?;
         Ok(Visible::new(view, caller))
     }
 
-    /// The same, as this node has it.
+    /// Returns the local state that the caller may see, which may be stale.
     pub(super) fn latest(&self) -> Result<Visible, Status> {
         Ok(Visible::new(self.0.view(), auth::caller()?))
     }
 
-    /// The same again and again, as it changes.
+    /// Subscribes to the state that the caller may see.
     pub(super) fn views(&self) -> Result<Views, Status> {
         Ok(Views { views: self.0.views(), caller: auth::caller()? })
     }
 
-    /// Has a command decided, in the caller's name.
+    /// Proposes a command as the caller and waits for the outcome.
     pub(super) async fn propose(
         &self,
         request: Option<Request>,
@@ -59,10 +60,10 @@ impl Gate {
         self.0.propose(principal, request, command).await.map_err(errors::proposed)
     }
 
-    /// The caller with the rights that it has by now: streams ask again and again.
+    /// Returns the caller with its current rights. Streams call this repeatedly.
     ///
     /// # Errors
-    /// When its credential is not valid any more, or its session has ended.
+    /// If the credential is no longer valid, or the session has ended.
     pub(super) fn renewed(&self, caller: &Caller) -> Result<Caller, Status> {
         let (view, now) = (self.0.view(), crate::clock::wall_ms());
         if caller.session.is_some_and(|key| view.state.session(&key, false, now).is_none()) {
@@ -72,18 +73,17 @@ impl Gate {
         Ok(Caller { rights, ..caller.clone() })
     }
 
-    /// Refuses to go on with a stream whose caller's credential is not valid any more.
+    /// Fails if the credential or session of a stream's caller is no longer valid.
     pub(super) fn expect_valid(&self, caller: &Caller) -> Result<(), Status> {
         let gone = |_| errors::unauthenticated("the credential is not valid any more");
         self.renewed(caller).map(drop).map_err(gone)
     }
 
-    /// This node.
     pub(super) fn node(&self) -> NodeId {
         self.0.node()
     }
 
-    /// The group of nodes, as this one knows it.
+    /// The Raft group's status, as this node sees it.
     pub(super) fn group(&self) -> Group {
         self.0.status()
     }
@@ -100,14 +100,14 @@ impl Gate {
     }
 }
 
-/// What a caller may see, as it changes.
+/// A subscription to the state that a caller may see.
 pub(super) struct Views {
     views: watch::Receiver<Arc<View>>,
     caller: Caller,
 }
 
 impl Views {
-    /// Waits until it is so, or the node stops.
+    /// Waits until the predicate holds, or the node stops.
     pub(super) async fn wait_for(&mut self, mut is_so: impl FnMut(&Visible) -> bool) {
         let caller = self.caller.clone();
         let seen = |view: &Arc<View>| is_so(&Visible::new(view.clone(), caller.clone()));
@@ -123,7 +123,7 @@ impl Views {
         Visible::new(self.views.borrow_and_update().clone(), self.caller.clone())
     }
 
-    /// There is more to be looked at in what is there already.
+    /// Makes [`Views::changed`] return at once, because the current view is not fully processed.
     pub(super) fn mark_changed(&mut self) {
         self.views.mark_changed();
     }

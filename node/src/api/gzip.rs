@@ -1,4 +1,4 @@
-//! Answers that are packed for those who take them so.
+//! Gzip compression of responses.
 
 use std::io::Write as _;
 
@@ -6,17 +6,17 @@ use axum::{body::Body, response::Response};
 use flate2::{Compression, write::GzEncoder};
 use http::{HeaderMap, HeaderValue, header};
 
-/// Whether whoever sent these headers takes gzip.
+/// Whether the request's headers accept gzip.
 pub(super) fn is_taken(asked: &HeaderMap) -> bool {
     let values = asked.get_all(header::ACCEPT_ENCODING).into_iter();
     let values = values.filter_map(|value| value.to_str().ok());
     values.flat_map(|value| value.split(',')).any(|value| value.trim() == "gzip")
 }
 
-/// Packs an answer whose body is whole already.
+/// Compresses a response whose body is complete.
 pub(super) async fn pack(response: Response) -> Response {
     let (mut parts, body) = response.into_parts();
-    // What it reads lies in memory, so that there is no limit to keep.
+    // The body is already in memory, so it needs no limit.
     let Ok(whole) = axum::body::to_bytes(body, usize::MAX).await else {
         return Response::from_parts(parts, Body::empty());
     };

@@ -1,6 +1,7 @@
-//! Lines to guests: what people type at a serial console or do at a screen, and what comes back.
+//! Connections to guests' serial consoles and screens.
 //!
-//! The node that drives the guest's host connects to the guest. Any other node asks that one, so a line may go through two.
+//! The node that drives the guest's host connects to the guest. Any other node forwards to that one, so a connection
+//! may pass through two nodes.
 
 use std::{
     collections::BTreeMap,
@@ -28,14 +29,14 @@ use super::{
     visible::Visible,
 };
 
-/// Between two looks at whether who is connected may still be.
+/// Interval between checks that the caller's credential is still valid.
 const CHECK_INTERVAL: Duration = Duration::from_secs(5);
-/// Lines that go through one node at a time.
+/// Most open connections through one node.
 const LINES_MAX: usize = 256;
-/// Pieces that wait in each direction. Whoever is slower holds up the other.
+/// Chunks buffered in each direction. A full buffer blocks the sender.
 const PIECES: usize = 16;
 
-/// What of a guest a line leads to.
+/// The guest device to connect to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Port {
     Console,
@@ -60,7 +61,7 @@ impl Port {
         }
     }
 
-    /// Lines that lead to one guest's at a time. A serial console cannot tell those who type at it apart.
+    /// Most connections to this port of one guest. A serial console would mix the input of several users.
     const fn lines_max(self) -> usize {
         match self {
             Port::Console => 1,
@@ -79,11 +80,11 @@ impl Port {
     }
 }
 
-/// How many lines go through this node, by where they lead.
+/// Open connections through this node, by VM and port.
 #[derive(Clone, Default)]
 pub(crate) struct Lines(Arc<Mutex<BTreeMap<(VmId, Port), usize>>>);
 
-/// One of them; given back when dropped.
+/// A permit for one connection; released when dropped.
 struct Place {
     lines: Lines,
     leads_to: (VmId, Port),
@@ -121,12 +122,12 @@ impl Drop for Place {
     }
 }
 
-/// What comes back. It ends with the guest.
+/// The guest's output. The stream ends when the guest does.
 pub(super) type Shown =
     Pin<Box<dyn Stream<Item = Result<v1::AttachConsoleResponse, Status>> + Send>>;
 type Answers = mpsc::Sender<Result<v1::AttachConsoleResponse, Status>>;
 
-/// A VM's instance, on a host whose driver can do this.
+/// Returns a VM's instance, if its host's driver has this capability.
 pub(super) fn guest<'a>(
     seen: &'a Visible,
     project: &str,
@@ -140,8 +141,8 @@ pub(super) fn guest<'a>(
 }
 
 impl Api {
-    /// Opens a line to the guest that `first` names, in the caller's name. It is boxed because the compiler does not see
-    /// otherwise that whoever waits for it may do so on any thread.
+    /// Connects the caller to the guest that `first` names. The future is boxed because the compiler cannot otherwise
+    /// prove that it is `Send`.
     pub(super) fn line<'a>(
         &'a self,
         port: Port,
@@ -167,7 +168,7 @@ impl Api {
         })
     }
 
-    /// Carries bytes between a guest and the caller, as long as the caller's credential is valid.
+    /// Copies bytes between a guest and the caller, as long as the caller's credential is valid.
     fn connect(
         &self,
         guest: UnixStream,
@@ -183,7 +184,7 @@ impl Api {
                     tokio::time::sleep(CHECK_INTERVAL).await;
                 }
             };
-            // Whoever ends first ends it: the guest, the one who types, or the credential.
+            // Ends when the guest or the client disconnects, or the credential becomes invalid.
             let revoked = tokio::select! {
                 () = carry(guest, typed, &shown) => false,
                 () = valid => true,
@@ -191,7 +192,7 @@ impl Api {
             };
             drop(place);
             if revoked {
-                // Who does not read is not waited for.
+                // Do not wait for a client that is not reading.
                 let gone = errors::unauthenticated("the credential is not valid any more");
                 let _ = shown.try_send(Err(gone));
             }
@@ -200,7 +201,7 @@ impl Api {
     }
 }
 
-/// Has the node that drives the guest's host open the line.
+/// Forwards the connection to the node that drives the guest's host.
 async fn through(
     node: Neighbour,
     port: Port,
@@ -221,12 +222,12 @@ async fn through(
     let shown = tokio::time::timeout(NODE_TIMEOUT, asked).await.map_err(late)?;
     let shown = shown.map_err(|status| refused(client::Error::Refused(Box::new(status))))?;
     Ok(Box::pin(shown.into_inner().inspect(move |_| {
-        // It is taken as long as somebody listens.
+        // The stream owns the permit.
         let _ = &place;
     })))
 }
 
-/// Carries what is typed to the guest and what it writes back, until one of them ends.
+/// Copies input to the guest and output to the client, until either side disconnects.
 async fn carry(
     guest: UnixStream,
     typed: impl Stream<Item = v1::AttachConsoleRequest>,
@@ -253,7 +254,7 @@ async fn carry(
                 return;
             }
         }
-        // Nobody types any more; what the guest answers is still wanted.
+        // The input has ended, but the client still wants the output.
         std::future::pending::<()>().await;
     };
     tokio::select! {

@@ -1,4 +1,4 @@
-//! Lists by page.
+//! Pagination of lists.
 
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use domain::id::Digest;
@@ -14,7 +14,7 @@ use super::{
 const PAGE_DEFAULT: u32 = 100;
 const PAGE_MAX: u32 = 1_000;
 
-/// A row not yet made: its key, by which the list is ordered and continued, and how to make it.
+/// A row that is built on demand. Its key orders the list and goes into page tokens.
 pub(super) struct Lazy<'a, T> {
     pub(super) key: String,
     pub(super) row: Box<dyn FnOnce() -> T + 'a>,
@@ -26,11 +26,11 @@ impl<'a, T> Lazy<'a, T> {
     }
 }
 
-/// One page of rows, which come in the order of their keys; and the token of the next. `rows` is asked for those
-/// after a key; it may give earlier ones too.
+/// Returns one page and the token of the next. `rows` yields the rows after a key, in key order; it may yield earlier
+/// ones too.
 ///
-/// `scope` is what else the list depends on: a token is good for the same list only. `message` is
-/// the rows' name in the API.
+/// `scope` holds the list's other parameters: a token is valid only for the same list. `message` is the rows' type name
+/// in the API.
 pub(super) fn page_after<'a, T: Serialize, R: Iterator<Item = Lazy<'a, T>>>(
     page: Option<v1::Page>,
     message: &str,
@@ -71,8 +71,8 @@ pub(super) fn page_after<'a, T: Serialize, R: Iterator<Item = Lazy<'a, T>>>(
     Ok((found, more_after.map_or_else(String::new, |key| write_token(&key, list))))
 }
 
-/// The first rows that pass, in the order of their keys; and the last one's key if there are more. Only as many are made as
-/// are needed, and each is put where it stays: a page may have a megabyte of them.
+/// Returns the first matching rows in key order, and the last key if there are more. A page may have a megabyte, so
+/// only the needed rows are built and the vector is preallocated.
 fn first<'a, T>(
     rows: impl Iterator<Item = Lazy<'a, T>>,
     size: usize,
@@ -93,7 +93,7 @@ fn first<'a, T>(
     (found, None)
 }
 
-/// The same in another order, beyond the keys of earlier pages.
+/// Like [`first`], for a custom order. Skips the rows of earlier pages.
 fn sorted<'a, T: Serialize>(
     rows: impl Iterator<Item = Lazy<'a, T>>,
     size: usize,
@@ -117,7 +117,7 @@ fn sorted<'a, T: Serialize>(
         if is_beyond(&key) {
             found.push((key, row));
         }
-        // What cannot come on this page is not kept: there may be very many rows.
+        // Drop rows that cannot be on this page, to bound memory.
         if found.len() > 4 * (size + 1) {
             sort(&mut found);
             found.truncate(size + 1);
@@ -130,7 +130,7 @@ fn sorted<'a, T: Serialize>(
     (found.into_iter().map(|(_, row)| row).collect(), more_after)
 }
 
-/// The same of rows that can only be given from the first one on.
+/// Like [`page_after`], for an iterator that cannot seek.
 pub(super) fn page<'a, T: Serialize>(
     page: Option<v1::Page>,
     message: &str,

@@ -1,4 +1,4 @@
-//! What is wrong with a request that is not what its call takes: the API's own description says what each field holds.
+//! Explains a malformed REST request by checking its fields against the OpenAPI document.
 
 use axum::{body::Bytes, extract::Query};
 use domain::rejected::Violation;
@@ -8,7 +8,7 @@ use serde_json::Value;
 
 use super::filter::{DOCUMENT, camel};
 
-/// What was asked, to be looked into when nobody understood it.
+/// A copy of the request, kept in case it fails to parse.
 #[derive(Default)]
 pub(super) struct Asked {
     pub(super) verb: Verb,
@@ -17,7 +17,7 @@ pub(super) struct Asked {
 }
 
 impl Asked {
-    /// Every field that is at fault. None is when the text is no JSON at all.
+    /// Returns every invalid field. A body that is not JSON yields none.
     pub(super) fn problems(&self) -> Vec<Violation> {
         let mut problems = Vec::new();
         let Some(call) = self.call() else { return problems };
@@ -32,7 +32,7 @@ impl Asked {
             let name = snake(&name);
             match known.map(|it| &it["schema"]) {
                 Some(schema) if schema["type"] == "boolean" && is_truth(&text) => {}
-                // Each of several values stands by itself.
+                // A repeated parameter has one item in each occurrence.
                 Some(schema) if schema["type"] == "array" => {
                     check(&schema["items"], &text.into(), &name, &mut problems);
                 }
@@ -43,7 +43,7 @@ impl Asked {
         problems
     }
 
-    /// The call, as the description has it.
+    /// Finds the call in the OpenAPI document.
     fn call(&self) -> Option<&'static Value> {
         let method = Method::of(self.verb.as_str(), self.uri.path())?;
         let (_, name) = method.name.split_once('/')?;
@@ -60,7 +60,7 @@ fn unknown(field: &str) -> Violation {
     Violation::new(field, "there is no such field")
 }
 
-/// Looks at a value, and at all that is in it.
+/// Checks a value against its schema, recursively.
 fn check(schema: &Value, value: &Value, field: &str, problems: &mut Vec<Violation>) {
     if let Some(reference) = schema["$ref"].as_str() {
         let name = reference.rsplit('/').next().unwrap_or_default();
@@ -116,12 +116,12 @@ fn check(schema: &Value, value: &Value, field: &str, problems: &mut Vec<Violatio
     problems.push(Violation::new(field, message));
 }
 
-/// Numbers may come as text, as large ones have to.
+/// Parses an integer, which may be a JSON string; 64-bit ones have to be.
 fn whole(value: &Value) -> Option<i128> {
     value.as_str().map_or_else(|| value.to_string(), str::to_owned).parse().ok()
 }
 
-/// A field's path as errors and .proto files have it.
+/// Converts a field's path to snake case, as in errors and .proto files.
 fn snake(camel: &str) -> String {
     let mut snake = String::with_capacity(camel.len() + 4);
     for letter in camel.chars() {
@@ -140,7 +140,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_field_at_fault_is_named() {
+    fn each_invalid_field_is_named() {
         let check = |verb: Verb, uri: &str, body: Value, expected: &[(&str, &str)]| {
             let body = if body.is_null() { Bytes::new() } else { body.to_string().into() };
             let asked = Asked { verb, uri: uri.parse().unwrap(), body };

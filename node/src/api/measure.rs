@@ -1,4 +1,4 @@
-//! Counts, times and traces requests, whatever becomes of them.
+//! Counts, times and traces every request, including refused and cancelled ones.
 
 use std::{collections::HashMap, sync::Arc, time::Instant};
 
@@ -18,9 +18,9 @@ use tonic::Code;
 use super::auth;
 use crate::metrics;
 
-/// What a request is called that is for nothing we have: names made up by callers must not become labels.
+/// The method label for unknown paths. Names chosen by callers must not become labels.
 const OTHER: &str = "other";
-/// Paths that are no methods.
+/// Paths that are not API methods.
 pub(super) const PLAIN: &[&str] = &[
     "/healthz",
     "/readyz",
@@ -30,9 +30,9 @@ pub(super) const PLAIN: &[&str] = &[
     super::websocket::PATH,
 ];
 
-/// The methods by what asks for them.
+/// The metric series of all methods and paths.
 pub(super) struct Methods {
-    /// By their names, for each face.
+    /// By method name: REST, then gRPC.
     calls: HashMap<&'static str, [Arc<Series>; 2]>,
     plain: Vec<Arc<Series>>,
     other: [Arc<Series>; 2],
@@ -41,10 +41,10 @@ pub(super) struct Methods {
 
 const GRPC: &str = "grpc";
 const REST: &str = "rest";
-/// A change that came with others.
+/// The protocol label for changes sent over a change stream.
 pub(super) const STREAM: &str = "stream";
 
-/// What of one method is counted, at hand: there may be many requests each second.
+/// One method's metric handles, cached to avoid a lookup for each request.
 pub(super) struct Series {
     face: &'static str,
     method: &'static str,
@@ -64,7 +64,7 @@ impl Series {
 }
 
 impl Methods {
-    /// Those of the public API.
+    /// Creates the series of the public API.
     pub(super) fn of_the_api() -> Methods {
         let calls = METHODS.iter().map(|method| {
             (method.name, [Series::new(REST, method.name), Series::new(GRPC, method.name)])
@@ -87,7 +87,7 @@ impl Methods {
     }
 }
 
-/// Counts a request when the head of its answer is known. What a stream tells after that counts no more.
+/// Records a request when the response's headers are ready. Later errors of a stream are not counted.
 pub(super) async fn measure(
     State(methods): State<Arc<Methods>>,
     request: Request,
@@ -103,7 +103,7 @@ pub(super) async fn measure(
     response
 }
 
-/// A request that is counted when it ends, also when its caller has gone away.
+/// A request in progress. It is recorded on drop, so cancelled requests count too.
 pub(super) struct Asked {
     series: Arc<Series>,
     code: &'static str,
@@ -113,7 +113,7 @@ pub(super) struct Asked {
 }
 
 impl Asked {
-    /// Begins one, and says where it is in its trace.
+    /// Starts measuring a request, and returns its trace context.
     pub(super) fn begin(
         series: Arc<Series>,
         brought: Option<Trace>,
@@ -132,7 +132,7 @@ impl Asked {
         (place, asked)
     }
 
-    /// Says what came of it.
+    /// Sets the result; `None` means success.
     pub(super) fn ends(&mut self, failed: Option<Code>) {
         self.code = name(failed.unwrap_or(Code::Ok));
     }
@@ -144,7 +144,7 @@ impl Drop for Asked {
             span.say("rpc.system", self.series.face);
             match self.code {
                 "OK" => {}
-                // Whoever was not let in does not fill the collector.
+                // Unauthenticated and rate-limited callers must not flood the trace collector.
                 "UNAUTHENTICATED" | "RESOURCE_EXHAUSTED" => span.forget(),
                 code => span.fail(code),
             }
@@ -158,7 +158,7 @@ impl Drop for Asked {
     }
 }
 
-/// An error is told in the head; what has a body has begun well.
+/// An immediate error has `grpc-status` in the headers; otherwise the response began successfully.
 fn grpc_code(response: &Response) -> &'static str {
     let status = response.headers().get("grpc-status");
     name(status.map_or(Code::Ok, |status| Code::from_bytes(status.as_bytes())))
@@ -186,7 +186,7 @@ fn name(code: Code) -> &'static str {
     }
 }
 
-/// What a REST answer's status means, in the words of gRPC.
+/// Maps an HTTP status to the name of a gRPC code.
 fn rest_code(response: &Response) -> &'static str {
     match response.status().as_u16() {
         200..=399 => "OK",
@@ -213,7 +213,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn requests_have_the_names_of_methods_or_none() {
+    fn requests_are_labelled_by_method_or_as_other() {
         let methods = Methods::of_the_api();
         let name = |verb: &str, path: &str, grpc: bool| {
             let request = http::Request::builder().method(verb).uri(path);
@@ -225,7 +225,7 @@ mod tests {
             ("POST", "/novacron.v1.Vms/CreateVm", true, "Vms/CreateVm"),
             ("POST", "/novacron.v1.Uploads/UploadImageFile", true, "Uploads/UploadImageFile"),
             ("POST", "/novacron.v1.Vms/MadeUp", true, OTHER),
-            // What the content is said to be does not count: it is served all the same.
+            // The content type is ignored: the call is served either way.
             ("POST", "/novacron.v1.Vms/CreateVm", false, "Vms/CreateVm"),
             ("GET", "/v1/projects/p/vms", false, "Vms/ListVms"),
             ("POST", "/v1/projects/p/vms", false, "Vms/CreateVm"),

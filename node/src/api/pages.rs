@@ -1,4 +1,4 @@
-//! The dashboard's files, which the program carries. Everybody gets them: whoever opens the first page has not signed in.
+//! Serves the dashboard's embedded files. They need no credential, because users load them before signing in.
 
 use std::io::Read as _;
 
@@ -15,7 +15,7 @@ use super::{gzip, measure::PLAIN};
 
 /// A file of `web/dist`.
 struct File {
-    /// Where it lies there, and where it is served.
+    /// Its path in `web/dist` and in URLs.
     path: &'static str,
     etag: &'static str,
     /// Its content, gzipped.
@@ -24,14 +24,14 @@ struct File {
 
 static FILES: &[File] = include!(concat!(env!("OUT_DIR"), "/pages.rs"));
 
-/// Whether a request is for a page: for what is not the API's.
+/// Whether a request is for the dashboard: a GET or HEAD outside the API's paths.
 pub(super) fn has(verb: &Verb, path: &str) -> bool {
     const APIS: [&str; 3] = ["/v1", "/novacron.", "/grpc."];
     let is_the_apis = PLAIN.contains(&path) || APIS.iter().any(|begin| path.starts_with(begin));
     (verb == Verb::GET || verb == Verb::HEAD) && !is_the_apis
 }
 
-/// Answers with a page whoever asks for one.
+/// Serves requests for dashboard files, and passes on all others.
 pub(super) async fn serve(request: Request, next: Next) -> Response {
     let path = request.uri().path();
     match file(path).filter(|_| has(request.method(), path)) {
@@ -40,7 +40,7 @@ pub(super) async fn serve(request: Request, next: Next) -> Response {
     }
 }
 
-/// The file at a path. Addresses within the dashboard name no file: the first page shows what they mean.
+/// Finds the file for a path. Client-side routes, which have no extension, get `index.html`.
 fn file(path: &str) -> Option<&'static File> {
     let path = path.trim_start_matches('/');
     let named = |wanted: &str| FILES.iter().find(|file| file.path == wanted);
@@ -83,8 +83,8 @@ fn fields(
     headers.into_iter().map(|(name, value)| (name, http::HeaderValue::from_static(value)))
 }
 
-/// What a page may load and do. Terminals write styles into the page, so they have one of their own, which the others show
-/// as a part of them.
+/// Returns a file's Content-Security-Policy. The terminal needs inline styles, so it has its own page, which the
+/// dashboard shows in a frame.
 fn policy(path: &str) -> &'static str {
     macro_rules! policy {
         ($differs:literal) => {
@@ -101,7 +101,7 @@ fn policy(path: &str) -> &'static str {
     }
 }
 
-/// A file whose name has the hash of its content, as esbuild writes it, never changes. All others are asked for again.
+/// A file with esbuild's content hash in its name is immutable. All others must be revalidated.
 fn caching(path: &str) -> &'static str {
     let stem = path.rsplit_once('.').map_or(path, |(stem, _)| stem);
     let hash = stem.rsplit_once('-').map_or("", |(_, hash)| hash);
@@ -130,7 +130,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn addresses_lead_to_the_first_page_and_missing_files_nowhere() {
+    fn routes_get_the_index_page_and_missing_files_do_not() {
         for (path, expected) in [
             ("/", Some("index.html")),
             ("/index.html", Some("index.html")),
@@ -153,7 +153,7 @@ mod tests {
     }
 
     #[test]
-    fn only_what_never_changes_is_kept() {
+    fn only_hashed_files_are_immutable() {
         for (path, kept) in [
             ("console-3FQ7ZKXW.js", true),
             ("assets/font-ABCDEFGH.woff2", true),

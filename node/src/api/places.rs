@@ -1,4 +1,4 @@
-//! What a node takes so many of at a time: the people of one project leave room for others.
+//! Limits open uploads, watches and change streams on a node. One project gets a quarter of them at most.
 
 use std::{
     collections::BTreeMap,
@@ -10,16 +10,16 @@ use tonic::{Code, Status};
 
 use super::{auth::Caller, errors};
 
-/// So many may be taken at a time.
+/// A pool of permits.
 pub(crate) struct Places {
-    /// What they are for.
+    /// Plural noun for error messages, such as "uploads".
     what: &'static str,
     max: u32,
-    /// Those that are taken, by project; none is for whoever has a role in the cluster.
+    /// Permits in use, by project. `None` counts callers with a cluster role.
     taken: Mutex<BTreeMap<Option<Name>, u32>>,
 }
 
-/// One of them. It is free again when this is dropped.
+/// A permit; released when dropped.
 pub(super) struct Place {
     places: Arc<Places>,
     project: Option<Name>,
@@ -30,7 +30,8 @@ impl Places {
         Arc::new(Places { what, max, taken: Mutex::default() })
     }
 
-    /// Takes one for the caller, if there is one for it. Who has a role in the cluster counts apart from all projects.
+    /// Takes a permit for the caller. Callers with a cluster role have their own `max` permits, separate from those of
+    /// all projects.
     pub(super) fn take(self: &Arc<Places>, caller: &Caller) -> Result<Place, Status> {
         let project = caller.rights.scope.project().cloned();
         let mut taken = self.taken();
@@ -70,7 +71,7 @@ impl Drop for Place {
     }
 }
 
-/// How much of what a node has so much of is for the people of one project. It is never nothing.
+/// Returns one project's share of a node's limit, rounded up.
 pub(super) const fn share(of: u32) -> u32 {
     of.div_ceil(limit::NODE_SHARES)
 }
@@ -80,9 +81,9 @@ mod tests {
     use super::*;
     use crate::api::auth::tests::caller;
 
-    /// Who takes one, `-` before whoever gives one back, and what is said.
+    /// Each row has the project that takes a permit (`-` releases one) and the expected error.
     #[test]
-    fn a_project_leaves_room_for_others() {
+    fn project_is_limited_to_its_share() {
         let places = Places::new("uploads", 8);
         let mut held: Vec<(&str, Place)> = Vec::new();
         for (who, refusal) in [
@@ -116,7 +117,7 @@ mod tests {
     }
 
     #[test]
-    fn whoever_has_a_role_in_the_cluster_finds_every_place() {
+    fn cluster_roles_have_their_own_permits() {
         let places = Places::new("watches", 3);
         let _red = places.take(&caller("red")).unwrap();
         let taken: Vec<_> = (0..4).map(|_| places.take(&caller(""))).collect();

@@ -1,5 +1,5 @@
-//! What only the node can answer that drives a host. Any other node asks it, in the caller's name and
-//! one hop far.
+//! Forwarding of calls that only a host's own node can serve. Any other node forwards them with the caller's
+//! credential, one hop at most.
 
 use std::{
     collections::HashMap,
@@ -24,7 +24,7 @@ use super::{Api, errors, visible::Visible};
 const HOST_TIMEOUT: Duration = Duration::from_secs(10);
 /// Longest wait for another node.
 pub(super) const NODE_TIMEOUT: Duration = Duration::from_secs(12);
-/// Set on a request that a node passes on; it is not passed on again.
+/// Header that marks a forwarded request, which is not forwarded again.
 const HOP: &str = "novacron-hop";
 
 /// Where a host is driven.
@@ -36,11 +36,11 @@ pub(super) enum Driven {
 /// Connections to other nodes, by their addresses.
 pub(crate) type Connections = Arc<Mutex<HashMap<String, Client>>>;
 
-/// The node that drives the host.
+/// A client for another node, with the caller's credential.
 pub(super) struct Neighbour(Client);
 
 impl Api {
-    /// Finds who drives a host.
+    /// Finds the node that drives a host.
     pub(super) fn driven(
         &self,
         seen: &Visible,
@@ -63,8 +63,7 @@ impl Api {
         self.neighbour(node, caller, NODE_TIMEOUT).map(Driven::There)
     }
 
-    /// The other nodes that drive hosts, by their names, to be asked in the caller's name; none when another node
-    /// asks.
+    /// Returns clients for the other nodes that drive hosts, with their names. Empty if the request was forwarded.
     pub(super) fn neighbours(
         &self,
         seen: &Visible,
@@ -81,7 +80,7 @@ impl Api {
         others.collect()
     }
 
-    /// A node, to be asked in the caller's name.
+    /// Returns a client for a node, with the caller's credential.
     pub(super) fn neighbour(
         &self,
         node: &Node,
@@ -97,7 +96,7 @@ impl Api {
         Ok(Neighbour(client.within(patience)))
     }
 
-    /// The connection to another node: it is kept, and made anew when it broke.
+    /// Returns the cached client for an address. It reconnects by itself.
     fn connected(&self, address: &str) -> Result<Client, client::Error> {
         let mut kept = self.connections.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(client) = kept.get(address) {
@@ -111,7 +110,7 @@ impl Api {
             deadline: NODE_TIMEOUT,
             traceparent: None,
         })?;
-        // Addresses change seldom; those of nodes that are gone need no memory for ever.
+        // Addresses rarely change, so clearing is enough to drop those of removed nodes.
         if kept.len() >= limit::NODES_MAX {
             kept.clear();
         }
@@ -121,12 +120,11 @@ impl Api {
 }
 
 impl Neighbour {
-    /// A client of the node, in the caller's name.
     pub(super) fn client(&self) -> &Client {
         &self.0
     }
 
-    /// Opens a stream to the node, over a connection of its own: whoever reads it slowly holds up nobody else.
+    /// Prepares a stream to the node on its own connection, so that a slow reader blocks no other call.
     pub(super) fn stream<Q>(&self, messages: Q) -> Result<(Channel, Request<Q>), Status> {
         let (channel, mut request) = self.0.apart().map_err(refused)?.stream(messages);
         mark(&mut request);
@@ -134,7 +132,7 @@ impl Neighbour {
     }
 }
 
-/// Passes `$request` on to `$client::$method` of the node.
+/// Forwards `$request` to `$client::$method` on the node.
 macro_rules! pass_on {
     ($node:expr, $client:path, $method:ident, $request:expr) => {
         $node
@@ -165,7 +163,7 @@ pub(super) fn refused(error: client::Error) -> Status {
     }
 }
 
-/// Whether another node passed it on.
+/// Whether another node forwarded the request.
 pub(super) fn is_passed_on(caller: &MetadataMap) -> bool {
     caller.contains_key(HOP)
 }
@@ -174,7 +172,7 @@ pub(super) fn mark<Q>(request: &mut Request<Q>) {
     request.metadata_mut().insert(HOP, MetadataValue::from_static("1"));
 }
 
-/// What a driver says, in time.
+/// Awaits a driver call with a timeout, and converts its error.
 pub(super) async fn within<T>(
     call: impl Future<Output = Result<T, DriverError>>,
 ) -> Result<T, Status> {
@@ -184,7 +182,7 @@ pub(super) async fn within<T>(
     };
     let answered = tokio::time::timeout(HOST_TIMEOUT, call).await.map_err(|_| late())?;
     answered.map_err(|error| match error.kind {
-        // Of the instance that the state has: it is not made yet, or has just gone.
+        // The instance is in the state, but was not created yet or has just been removed.
         ErrorKind::NotFound | ErrorKind::Conflict => {
             errors::status(Code::FailedPrecondition, &error.message, "NOT_RUNNING")
         }
@@ -201,7 +199,6 @@ pub(super) async fn within<T>(
     })
 }
 
-/// The host cannot be asked at present.
 fn unreachable(message: &str) -> Status {
     errors::status(Code::FailedPrecondition, message, "HOST_UNREACHABLE")
 }

@@ -1,4 +1,4 @@
-//! The REST face, and the few paths that are neither gRPC nor in a .proto file.
+//! The REST API, and the few paths that are neither gRPC nor in a .proto file.
 
 use std::{sync::Arc, time::Duration};
 
@@ -23,7 +23,7 @@ use super::{
     Api, BODY_BYTES_MAX, Node, auth, discovery, errors, gzip, malformed::Asked, websocket,
 };
 
-/// Adds everything that has an HTTP annotation: what no other route takes.
+/// Adds all calls with an HTTP annotation, as the router's fallback.
 pub(super) fn with_rest(router: Router, api: &Api) -> Router {
     let transcoder = proto::transcoder!(api);
     let service = RestService::new(Arc::new(transcoder)).with_max_body_bytes(BODY_BYTES_MAX);
@@ -56,9 +56,9 @@ pub(super) fn plain_routes(api: &Api, store: &Store) -> Router {
         )
 }
 
-/// What Prometheus asks for.
+/// Serves `/metrics`.
 async fn metrics(node: Arc<Node>) -> Response {
-    // It looks at files.
+    // Collecting metrics reads files.
     match tokio::task::spawn_blocking(move || node.tell()).await {
         Ok(told) => ([(header::CONTENT_TYPE, "text/plain; version=0.0.4; charset=utf-8")], told)
             .into_response(),
@@ -66,7 +66,7 @@ async fn metrics(node: Arc<Node>) -> Response {
     }
 }
 
-/// Ready is who can serve a linearizable read.
+/// A node is ready if it can serve a linearizable read.
 async fn readiness(store: Store) -> Response {
     let patience = std::time::Duration::from_secs(2);
     let read = store.read(Consistency::Linearizable);
@@ -77,7 +77,7 @@ async fn readiness(store: Store) -> Response {
     }
 }
 
-/// A failure as the REST face shows it: `{"code", "message", "details"}`.
+/// Converts a status to a REST error: `{"code", "message", "details"}`.
 #[expect(clippy::wildcard_enum_match_arm, reason = "the enum is another crate's")]
 pub(super) fn response(status: &Status) -> Response {
     let code = match status.code() {
@@ -97,13 +97,13 @@ pub(super) fn response(status: &Status) -> Response {
     (code, kind, body.to_string()).into_response()
 }
 
-/// Has a request answered in the way of the face it came to.
+/// Applies the deadline to gRPC requests, and body limits, error format and compression to REST requests.
 pub(super) async fn serve(request: Request, next: Next) -> Response {
     if auth::is_grpc(request.headers()) {
         return auth::in_time(request, next).await;
     }
-    // What changes something may answer with a fresh secret beside names that others have chosen, and how small that
-    // packs would say how alike they are.
+    // Compress only GETs. Other responses may hold a new secret beside names chosen by others, and the compressed size
+    // could leak it (BREACH).
     let packs = request.method() == Verb::GET && gzip::is_taken(request.headers());
     let (verb, uri) = (request.method().clone(), request.uri().clone());
     let (response, body) = match taken_in(request).await {
@@ -113,7 +113,7 @@ pub(super) async fn serve(request: Request, next: Next) -> Response {
     in_form(readable(response, &Asked { verb, uri, body }).await, packs).await
 }
 
-/// Packs what is large, and has what goes on and on pass proxies at once: they keep back what they may pack or store.
+/// Compresses large responses, and tells proxies not to buffer or cache streams.
 async fn in_form(mut response: Response, packs: bool) -> Response {
     const LARGE: u64 = 2 << 10;
     let is_packed = response.headers().contains_key(header::CONTENT_ENCODING);
@@ -129,7 +129,7 @@ async fn in_form(mut response: Response, packs: bool) -> Response {
     }
 }
 
-/// Takes a request in before anybody works on it: within bounds, and in time. Whoever is not known has little to say.
+/// Reads the whole body before the handler runs, with limits on size and time. Anonymous callers get a smaller size.
 async fn taken_in(request: Request) -> Result<(Request, Bytes), Response> {
     const STRANGERS_BYTES_MAX: usize = 16 << 10;
     const PATIENCE: Duration = Duration::from_secs(10);
@@ -138,7 +138,7 @@ async fn taken_in(request: Request) -> Result<(Request, Bytes), Response> {
     whole(request, most, PATIENCE).await
 }
 
-/// The request with all of its body, and that by itself; or what its author is told instead.
+/// Returns the request with its body buffered and a copy of the body, or an error response.
 async fn whole(
     request: Request,
     most: usize,
@@ -165,10 +165,10 @@ async fn whole(
     Err((status, [(header::CONTENT_TYPE, "application/json")], body.to_string()).into_response())
 }
 
-/// An error's details arrive from the bridge as one blob; they leave as JSON. What is gone (a compacted watch)
-/// answers 410, so that clients tell it from a bad request.
+/// Expands an error's details, which the transcoder returns as one blob, into JSON. `OUT_OF_RANGE` (a compacted watch)
+/// becomes 410, so that clients can tell it from a bad request.
 async fn readable(response: Response, asked: &Asked) -> Response {
-    // It may quote the whole of a request.
+    // An error may quote the whole request.
     const ERROR_BYTES_MAX: usize = 2 * BODY_BYTES_MAX;
     let status = response.status();
     if !(status.is_client_error() || status.is_server_error()) {
@@ -208,7 +208,7 @@ async fn readable(response: Response, asked: &Asked) -> Response {
 
 const MALFORMED: &str = "MALFORMED";
 
-/// Why a request was refused that no handler has seen.
+/// Returns the reason for an error that occurred before any handler ran.
 fn reason_of(status: StatusCode) -> Option<&'static str> {
     match status {
         StatusCode::BAD_REQUEST | StatusCode::UNSUPPORTED_MEDIA_TYPE => Some(MALFORMED),
@@ -246,7 +246,7 @@ fn expand(value: Value) -> Vec<Value> {
     }
 }
 
-/// The fields that are at fault, each with what is wrong with it.
+/// Builds a `BadRequest` detail from fields and their problems.
 fn bad_request<'a>(fields: impl Iterator<Item = (&'a String, &'a String)>) -> Value {
     let fields = fields.map(|(field, why)| json!({"field": field, "description": why}));
     json!({
@@ -279,9 +279,9 @@ mod tests {
 
     use super::*;
 
-    /// What comes late, or is too much, is refused in words, and nobody works on it.
+    /// A slow or oversized body is refused with a reason, before the handler runs.
     #[tokio::test]
-    async fn a_body_comes_whole_or_not_at_all() {
+    async fn slow_or_oversized_body_is_refused() {
         let piece = || stream::iter([Ok::<_, std::io::Error>("four")]);
         let router = Router::new().route("/", post(|body: String| async { body })).layer(
             middleware::from_fn(|request, next: Next| async {

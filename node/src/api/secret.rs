@@ -1,4 +1,4 @@
-//! Secrets that people carry: bearer credentials and join tokens. Only their hashes are kept.
+//! Text formats of bearer credentials and join tokens. The cluster stores only the hashes of their secrets.
 
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use domain::{
@@ -14,19 +14,19 @@ pub fn fresh_secret() -> String {
     URL_SAFE_NO_PAD.encode([a.as_bytes().as_slice(), b.as_bytes()].concat())
 }
 
-/// A credential's bearer text: a prefix that scanners for leaked secrets know, its id, its secret.
+/// Formats a credential as `nct.ID.SECRET`. The prefix lets secret scanners recognise it.
 #[must_use]
 pub fn bearer(credential: CredentialId, secret: &str) -> String {
     let id = URL_SAFE_NO_PAD.encode(credential.into_untyped_uuid().as_bytes());
     format!("nct.{id}.{secret}")
 }
 
-/// The same for a session of the credential, or for a code that opens one.
+/// Formats a session or sign-in code as `ncs.ID.SECRET`.
 pub(super) fn session_secret(credential: CredentialId, secret: &str) -> String {
     bearer(credential, secret).replacen("nct", "ncs", 1)
 }
 
-/// What somebody shows, with the hash of its secret.
+/// A presented credential or session, with the hash of its secret.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Shown {
     Credential(CredentialId, Digest),
@@ -49,22 +49,22 @@ impl Shown {
     }
 }
 
-/// What `novacron join` takes: the cluster's authority, pinned, where to ask, and the secret.
+/// A join token, as `novacron join` takes it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct JoinSecret {
     /// SHA-256 of the authority's certificate.
     pub pin: Digest,
-    /// `host:port` of nodes that can admit.
+    /// `host:port` of nodes to ask.
     pub addresses: Vec<String>,
     /// The token's secret.
     pub secret: String,
 }
 
 impl JoinSecret {
-    /// Reads a token.
+    /// Parses a token.
     ///
     /// # Errors
-    /// A sentence that says what is wrong with it.
+    /// If it is malformed; the error is a message for the user.
     pub fn parse(text: &str) -> Result<JoinSecret, String> {
         let malformed = || {
             "this is no join token: it looks like `ncj.…`, in one piece; `novacron token create` \

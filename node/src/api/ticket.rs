@@ -1,5 +1,5 @@
-//! Tickets for websockets. A browser cannot send a credential with one: its page asks for a ticket first, which stands in the
-//! address and is therefore worth little.
+//! Tickets for websockets. A browser cannot send an `Authorization` header with a websocket, so the page requests a
+//! ticket first. The ticket appears in the URL, so it is single-use and short-lived.
 
 use std::{
     collections::BTreeMap,
@@ -21,22 +21,22 @@ use super::{
 
 /// How long a ticket can be used.
 const LIFETIME: Duration = Duration::from_secs(30);
-/// Tickets of one node that nobody has used yet.
+/// Most unused tickets on one node.
 const TICKETS_MAX: usize = 1_024;
-/// The same of one credential: nobody takes the tickets of all.
+/// Most unused tickets of one credential, so that it cannot use up the node's limit.
 const TICKETS_OF_ONE_MAX: usize = 64;
 
-/// Where a ticket leads, and in whose name.
+/// The guest and port that a ticket connects to, and its caller.
 pub(super) struct Ticket {
     pub(super) caller: Caller,
-    /// What the request for it carried: another node is asked with the same credential.
+    /// Headers of the request for the ticket, for forwarding to another node with the same credential.
     pub(super) metadata: MetadataMap,
     pub(super) vm: VmId,
     pub(super) project: String,
     pub(super) port: Port,
 }
 
-/// The tickets that nobody has used yet, by their hashes, with when they expire.
+/// Unused tickets and their expiry times, by hash.
 #[derive(Clone, Default)]
 pub(crate) struct Tickets(Arc<Mutex<BTreeMap<Digest, (Instant, Ticket)>>>);
 
@@ -55,7 +55,7 @@ impl Tickets {
         Ok(secret)
     }
 
-    /// Takes a ticket in. There is none afterwards.
+    /// Consumes a ticket. `None` if it is unknown or expired.
     pub(super) fn redeem(&self, secret: &str, now: Instant) -> Option<Ticket> {
         let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let (until, ticket) = all.remove(&Digest::sha256(secret.as_bytes()))?;
@@ -105,10 +105,10 @@ mod tests {
     }
 
     #[test]
-    fn a_ticket_is_good_for_one_use_and_a_short_time() {
+    fn ticket_is_single_use_and_expires() {
         let (tickets, now) = (Tickets::default(), Instant::now());
         let moment = Duration::from_millis(1);
-        // When it is used, and whether it is taken.
+        // Time until use, and whether the ticket is accepted.
         for (after, taken) in [(Duration::ZERO, true), (LIFETIME - moment, true), (LIFETIME, false)]
         {
             let secret = tickets.issue(ticket(1), now).unwrap();

@@ -1,5 +1,5 @@
-//! What a caller may see of the state. For a caller of one project nothing else exists: what belongs to another project
-//! is answered like what is not there.
+//! Restricts the state to what a caller may see. To a project's caller, objects of other projects look as if they did
+//! not exist.
 
 mod alerts;
 mod credentials;
@@ -36,7 +36,7 @@ use super::{
     errors::Refused,
 };
 
-/// A view as its caller sees it.
+/// A view of the state, restricted to one caller's rights.
 #[derive(Clone)]
 pub(super) struct Visible {
     view: Arc<View>,
@@ -48,18 +48,18 @@ impl Visible {
         Visible { view, caller }
     }
 
-    /// The newest entry in it.
+    /// The revision of the view.
     pub(super) fn revision(&self) -> u64 {
         self.view.revision().as_u64()
     }
 
-    /// The whole state, for callers whose role is one in the whole cluster.
+    /// Returns the whole state. Needs a cluster role.
     pub(super) fn whole(&self) -> Result<&State, Refused> {
         let Some(project) = self.own() else { return Ok(&self.view.state) };
         Err(Rejected::new(Reason::PermissionDenied, too_narrow(project)).into())
     }
 
-    /// The same with the group of nodes, as a backup has it.
+    /// Returns the whole view, with the Raft membership, for a backup. Needs a cluster role.
     pub(super) fn into_whole(self) -> Result<Arc<View>, Refused> {
         self.whole()?;
         Ok(self.view)
@@ -73,7 +73,7 @@ impl Visible {
         self.caller.rights.role
     }
 
-    /// The one project that the caller sees; none for whoever sees all.
+    /// The caller's project; `None` for a cluster role.
     fn own(&self) -> Option<&Name> {
         match &self.caller.rights.scope {
             Scope::Cluster => None,
@@ -81,30 +81,31 @@ impl Visible {
         }
     }
 
-    /// Whether the caller sees what belongs to this project.
+    /// Whether the caller may see this project's objects.
     fn sees(&self, project: &Name) -> bool {
         self.own().is_none_or(|own| own == project)
     }
 
-    /// The same of a row. Those of the cluster are for whoever sees all.
+    /// Whether the caller may see a row. Rows without a project need a cluster role.
     fn sees_row<R: Resource>(&self, row: &R) -> bool {
         self.own().is_none_or(|own| row.project() == Some(own))
     }
 
-    /// Since when the name of the caller's project is that project's: what is older was another's.
+    /// The revision at which the caller's project was created. Older data belongs to a deleted project of the same
+    /// name.
     fn since(&self) -> Revision {
         let row = self.own().and_then(|own| self.state().projects.get(own));
         row.map_or(Revision::ZERO, |row| row.made)
     }
 
-    /// What is said of a VM or an operation, as the caller may read it: a project does not learn how full hosts are.
+    /// Removes details about hosts from a VM's or operation's message. A project must not learn how full hosts are.
     fn redact_words(&self, text: &mut String) {
         if self.own().is_some() {
             *text = without_hosts(text);
         }
     }
 
-    /// The project that a request names. Without a name it is the caller's own, or the default one.
+    /// Resolves a request's project. Empty means the caller's own, or the default project.
     pub(super) fn project(&self, text: &str) -> Result<Name, Refused> {
         let project = match (text, self.own()) {
             ("", Some(own)) => own.clone(),
@@ -117,13 +118,13 @@ impl Visible {
         Err(Rejected::not_found("project", project).into())
     }
 
-    /// The project that something is to belong to, where the cluster may have it too: that is the owner when a caller
-    /// for the whole cluster names none.
+    /// Resolves the owner of an object that may belong to a project or to the cluster. `None`, the cluster, if a caller
+    /// with a cluster role names no project.
     fn owner(&self, text: &str) -> Result<Option<Name>, Refused> {
         if text.is_empty() { Ok(self.own().cloned()) } else { self.project(text).map(Some) }
     }
 
-    /// The projects that there are, by name.
+    /// The visible projects, ordered by name.
     pub(super) fn projects(&self) -> impl Iterator<Item = &Project> {
         let rows = self.state().projects.values().map(|row| &**row);
         rows.filter(|row| self.sees_row(*row))
@@ -133,12 +134,12 @@ impl Visible {
         convert::project::project(self.state(), row)
     }
 
-    /// A lock that is held.
+    /// Finds a held lock.
     pub(super) fn lock(&self, key: &LockKey) -> Option<&Lock> {
         self.state().locks.get(key).map(|row| &**row).filter(|row| self.sees_row(*row))
     }
 
-    /// Those of a project, by name.
+    /// A project's locks, ordered by name.
     pub(super) fn locks(&self, project: &Name) -> impl Iterator<Item = &Lock> {
         let rows = self.state().locks_in(project).map(|row| &**row);
         rows.filter(|row| self.sees_row(*row))
@@ -152,12 +153,12 @@ impl Visible {
         self.state().setting(key)
     }
 
-    /// What the caller was answered to this request, if it was made before.
+    /// Returns the stored outcome if the caller has made this request before.
     pub(super) fn answered(&self, request: &Request) -> Result<Option<Outcome>, Refused> {
         Ok(self.state().answered(&self.caller.principal, request)?)
     }
 
-    /// Decides a command on this view alone, in the caller's name. Nobody else hears of it.
+    /// Applies a command as the caller to this copy of the state only. Nothing is proposed.
     pub(super) fn try_out(
         &mut self,
         request: Option<Request>,

@@ -1,4 +1,5 @@
-//! Lines to guests for browsers: a websocket that carries bytes both ways, as noVNC and xterm.js want them. A ticket opens it.
+//! Console and screen connections for browsers: a websocket with raw bytes in both directions, as noVNC and xterm.js
+//! expect. A ticket authenticates it.
 
 use std::time::{Duration, Instant};
 
@@ -30,26 +31,26 @@ use tonic::{Code, Status};
 use super::{Api, auth, errors, line::Shown, rest, ticket::Ticket};
 
 pub(super) const PATH: &str = "/v1/relay";
-/// What noVNC asks for.
+/// The subprotocol that noVNC requests.
 const PROTOCOL: &str = "binary";
-/// Largest message of a browser, bytes: another node must take it too.
+/// Largest message from a browser, bytes. It must fit in a request forwarded to another node.
 const MESSAGE_BYTES_MAX: usize = 512 << 10;
-/// Between two questions whether the browser is still there. Proxies close what is silent for a minute.
+/// Proxies close connections that are idle for a minute.
 const PING_INTERVAL: Duration = Duration::from_secs(20);
-/// How long a browser may say nothing, not even an answer to a ping.
+/// Timeout after which a browser that sends nothing, not even pongs, is disconnected.
 const SILENCE_MAX: Duration = Duration::from_secs(60);
-/// How long a browser is given to take leave.
+/// Timeout for the close handshake.
 const FAREWELL: Duration = Duration::from_secs(5);
 /// Longest reason that a websocket can be closed with, bytes.
 const REASON_BYTES_MAX: usize = 123;
 
-/// What is asked for.
+/// The query string.
 #[derive(Deserialize)]
 pub(super) struct Wanted {
     ticket: String,
 }
 
-/// Takes a ticket in, and goes on as a websocket.
+/// Redeems a ticket and upgrades to a websocket.
 pub(super) async fn open(
     api: Api,
     wanted: Result<Query<Wanted>, QueryRejection>,
@@ -61,7 +62,7 @@ pub(super) async fn open(
         Ok(upgrade) => upgrade,
         Err(refusal) => return malformed(format!("{PATH} is for websockets: {refusal}")),
     };
-    // Before the ticket is taken in: a stranger's page does not even use it up.
+    // Checked first, so that another origin cannot use up the ticket.
     if !is_of_this_site(&headers) {
         let message = "the page comes from another address than this node's; see `Origin`";
         return rest::response(&errors::denied(message));
@@ -80,7 +81,7 @@ pub(super) async fn open(
         .on_upgrade(move |socket| auth::scope(ticket.caller.clone(), relay(api, ticket, socket)))
 }
 
-/// Whether a page may connect: only one from the address that is asked. Who is no browser names no origin.
+/// Whether `Origin` matches `Host`. Clients other than browsers send no origin, and pass.
 fn is_of_this_site(headers: &HeaderMap) -> bool {
     let Some(origin) = headers.get(ORIGIN) else { return true };
     let origin = origin.to_str().ok().and_then(|text| text.parse::<Uri>().ok());
@@ -98,15 +99,15 @@ fn is_of_this_site(headers: &HeaderMap) -> bool {
 /// Why a websocket ends.
 #[derive(Debug)]
 enum End {
-    /// The browser has left.
+    /// The browser disconnected.
     Left,
-    /// The browser does not answer.
+    /// The browser timed out.
     Silent,
     /// The guest has ended.
     Guest,
-    /// The guest goes on, on another host.
+    /// The guest now runs on another host.
     Moved,
-    /// The node stops.
+    /// The node is stopping.
     Stops,
     Refused(Status),
 }
@@ -123,7 +124,7 @@ async fn relay(api: Api, ticket: Ticket, socket: WebSocket) {
     let mut stopped = api.stopped.clone();
     let end = match api.line(ticket.port, first, typing, &ticket.metadata).await {
         Ok(shown) => {
-            // Not before: this node may have been behind until the line was opened.
+            // Read after connecting: until then this node's state may have been stale.
             let begun = instance(&api, &ticket);
             let end = tokio::select! {
                 end = carry(&mut to, &mut from, &typed, shown) => end,
@@ -141,20 +142,20 @@ async fn relay(api: Api, ticket: Ticket, socket: WebSocket) {
     let _ = tokio::time::timeout(FAREWELL, farewell).await;
 }
 
-/// The instance that the ticket leads to.
+/// Returns the current instance of the ticket's VM.
 fn instance(api: &Api, ticket: &Ticket) -> Option<InstanceId> {
     let seen = api.gate.latest().ok()?;
     Some(seen.instance(seen.vm_of(ticket.vm)?)?.id)
 }
 
-/// Whether the VM has another instance by now, or is getting one on another host.
+/// Whether the VM is migrating or has another instance by now.
 fn has_moved(api: &Api, ticket: &Ticket, begun: Option<InstanceId>) -> bool {
     let Ok(seen) = api.gate.latest() else { return false };
     let migrates = seen.vm_of(ticket.vm).is_some_and(|vm| seen.migrates(vm));
     migrates || instance(api, ticket).is_some_and(|now| Some(now) != begun)
 }
 
-/// Carries bytes both ways until somebody ends it.
+/// Copies bytes in both directions until either side ends.
 async fn carry<E>(
     to: &mut (impl Sink<Message> + Unpin),
     from: &mut (impl Stream<Item = Result<Message, E>> + Unpin),
@@ -173,7 +174,7 @@ async fn carry<E>(
             };
             let message = v1::AttachConsoleRequest { data, ..Default::default() };
             if typed.send(message).await.is_err() {
-                // The line has ended, and its other direction says why.
+                // The guest's connection has ended; the other direction reports why.
                 return std::future::pending().await;
             }
         }
@@ -202,7 +203,7 @@ async fn carry<E>(
     }
 }
 
-/// What the browser is told, for its page and for people.
+/// Returns the close frame: a code for the page and a reason for the user.
 fn frame(end: End) -> Option<CloseFrame> {
     let (code, reason) = match end {
         End::Left => return None,
@@ -229,7 +230,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_pages_of_the_address_that_is_asked_connect() {
+    fn only_same_origin_pages_connect() {
         let check = |host: &str, origin: Option<&str>, expected: bool| {
             let mut headers = HeaderMap::new();
             headers.insert(HOST, host.parse().unwrap());
@@ -254,10 +255,10 @@ mod tests {
         check("n1:7400", Some(""), false);
     }
 
-    /// A browser that answers pings is heard for as long as it does.
+    /// The connection stays open as long as the browser answers pings.
     #[tokio::test(start_paused = true)]
-    async fn who_is_silent_for_a_minute_is_left() {
-        // How often it answers, and after how many seconds it is left.
+    async fn browser_is_disconnected_after_a_minute_without_pongs() {
+        // Number of pongs, and seconds until the disconnect.
         for (answers, expected) in [(0, 60), (4, 140)] {
             let begun = tokio::time::Instant::now();
             let (sent, mut pings) = mpsc::unbounded_channel();

@@ -1,9 +1,9 @@
-//! Words that somebody looks for, in whatever letter case.
+//! Case-insensitive text search.
 
 use domain::rejected::Rejected;
 use proto::convert::invalid;
 
-/// All of them have to be there.
+/// Lower-case search terms, all of which must match.
 #[derive(Debug, Default)]
 pub(super) struct Words(Vec<String>);
 

@@ -1,5 +1,5 @@
-//! The cookie of a session. Browsers send it with whatever the page of anybody asks for, so it counts only when one of our
-//! own pages asks.
+//! The session cookie. Browsers may attach it to requests from any page, so to prevent CSRF it is accepted only from
+//! the dashboard.
 
 use axum::extract::Request;
 use http::{
@@ -9,30 +9,30 @@ use http::{
 
 /// Browsers keep a cookie with this prefix for one host, and send it by HTTPS alone.
 const NAME: &str = "__Host-novacron";
-/// The same while it is at an identity provider.
+/// The cookie with the sign-in state while the browser is at an identity provider.
 const AWAY: &str = "__Host-novacron-sign-in";
-/// How long a person may take there, seconds.
+/// Time allowed for signing in at the provider, seconds.
 pub(in crate::api) const AWAY_S: u64 = 600;
-/// Our pages send it with each request. Those of others cannot: a browser would first ask us whether they may.
+/// The dashboard sends this header with each request. Other origins cannot: it would need a CORS preflight.
 const MARK: &str = "x-novacron-ui";
 
-/// What has a browser keep the secret of a session, or forget it if there is none.
+/// Returns the `Set-Cookie` value that stores a session's secret, or deletes it for `None`.
 pub(in crate::api) fn keep(secret: Option<&str>) -> String {
     let (secret, age) = secret.map_or(("", "; Max-Age=0"), |secret| (secret, ""));
     format!("{NAME}={secret}; Path=/; Secure; HttpOnly; SameSite=Strict{age}")
 }
 
-/// What has a browser carry a text until it comes back to sign in.
+/// Returns the `Set-Cookie` value that stores the sign-in state until the browser returns.
 pub(in crate::api) fn send_away(text: &str) -> String {
     format!("{AWAY}={text}; Path=/; Secure; HttpOnly; SameSite=Strict; Max-Age={AWAY_S}")
 }
 
-/// That text.
+/// Reads the sign-in state from its cookie.
 pub(in crate::api) fn away(headers: &HeaderMap) -> Option<&str> {
     cookie(headers, AWAY)
 }
 
-/// Puts a session's secret where other clients have their credential. From there on both are the same.
+/// Copies the session cookie into the `Authorization` header, so that later code treats it like any credential.
 pub(super) fn take_in(request: &mut Request) {
     let counts = is_own_page(request) && !request.headers().contains_key(AUTHORIZATION);
     let secret = cookie(request.headers(), NAME).filter(|_| counts);
@@ -43,14 +43,14 @@ pub(super) fn take_in(request: &mut Request) {
     }
 }
 
-/// Whether a page of this origin asks, or no browser at all.
+/// Whether the request has the dashboard's header and comes from this origin, or not from a browser.
 pub(super) fn is_own_page(request: &Request) -> bool {
     let headers = request.headers();
     let value = |name: &str| headers.get(name).and_then(|value| value.to_str().ok());
-    // HTTP/2 has no header for it.
+    // HTTP/2 has `:authority` instead of `Host`.
     let host = request.uri().authority().map(|host| host.as_str()).or_else(|| value(HOST.as_str()));
     let is_same = match (value("sec-fetch-site"), value(ORIGIN.as_str())) {
-        // A proxy in between may have changed the host. What the browser says of itself, no script can change.
+        // Prefer this header: a proxy may rewrite the host, and scripts cannot forge it.
         (Some(site), _) => site == "same-origin",
         (None, Some(origin)) => origin.strip_prefix("https://").is_some_and(|it| Some(it) == host),
         (None, None) => true,
@@ -70,9 +70,9 @@ mod tests {
 
     use super::*;
 
-    /// The cookie is there each time; what is with it decides.
+    /// Every request has the cookie; the other headers decide whether it is accepted.
     #[test]
-    fn a_cookie_counts_for_our_own_pages_alone() {
+    fn cookie_is_accepted_only_from_the_dashboard() {
         for (headers, expected) in [
             (vec![], None),
             (vec![(MARK, "1")], Some("Bearer ncs.a.b")),

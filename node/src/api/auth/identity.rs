@@ -1,4 +1,4 @@
-//! Who somebody is, by what they show: a credential, or a session that was opened with one.
+//! Authenticates a caller by a credential, or by a session that was opened with one.
 
 use domain::{principal::Principal, session::unknown_code};
 use http::{HeaderMap, header::AUTHORIZATION};
@@ -11,9 +11,9 @@ use crate::{
     clock::wall_ms,
 };
 
-/// Why nobody was recognised.
+/// Why authentication failed.
 pub(in crate::api) enum Unidentified {
-    /// There is no such secret in the view; a newer one may have it.
+    /// The secret is not in this view; a newer view may have it.
     Unknown(Box<Status>),
     Refused(Box<Status>),
 }
@@ -24,14 +24,14 @@ impl From<Status> for Unidentified {
     }
 }
 
-/// Who sends a request.
+/// Authenticates a request by its `Authorization` header.
 pub(super) fn identify(view: &View, headers: &HeaderMap) -> Result<Caller, Unidentified> {
     let value = headers.get(AUTHORIZATION).ok_or_else(missing)?;
     let text = value.to_str().ok().and_then(|text| text.strip_prefix("Bearer "));
     recognise(view, text.unwrap_or_default(), false)
 }
 
-/// Who shows this. A code is good for signing in alone, where a session is not.
+/// Authenticates a bearer text. With `signs_in` a sign-in code is valid and a session is not; without it, the reverse.
 pub(in crate::api) fn recognise(
     view: &View,
     text: &str,
@@ -44,7 +44,7 @@ pub(in crate::api) fn recognise(
     let (id, session) = match Shown::read(text).ok_or_else(malformed)? {
         Shown::Credential(id, hash) => {
             let known = state.credentials.get(&id);
-            // Hashes are compared, not secrets: how long a comparison takes says nothing about a secret.
+            // Comparing hashes leaks nothing about the secret through timing.
             if known.is_none_or(|credential| credential.secret_sha256 != hash) {
                 return unknown(errors::unauthenticated("the credential is unknown here"));
             }

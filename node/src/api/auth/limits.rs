@@ -1,4 +1,4 @@
-//! How often somebody may ask.
+//! Rate limits for API requests.
 
 use std::{hash::Hash, net::IpAddr, num::NonZeroU32, time::Duration};
 
@@ -10,10 +10,9 @@ use tonic::Status;
 use super::Caller;
 use crate::api::{errors, places};
 
-/// How often somebody may ask. The people of a project share its rate, wherever they are, and take nothing from whoever is
-/// behind the same address.
+/// Rate limiters. A project's credentials share one rate across all addresses, and do not count against their address.
 pub(crate) struct RateLimits {
-    /// Requests from one address, but for those of projects.
+    /// Requests from one address, except those with project credentials.
     addresses: DefaultKeyedRateLimiter<IpAddr>,
     /// Requests with the credentials of one project.
     projects: DefaultKeyedRateLimiter<Name>,
@@ -22,7 +21,8 @@ pub(crate) struct RateLimits {
 }
 
 impl RateLimits {
-    /// `per_second` requests of one address, its share of that for a project, and a tenth with a wrong credential.
+    /// Allows `per_second` requests for each address, a quarter of that for each project, and a tenth for wrong
+    /// credentials.
     pub(crate) fn new(per_second: NonZeroU32) -> RateLimits {
         let rate = |rate| Quota::per_second(NonZeroU32::new(rate).unwrap_or(NonZeroU32::MIN));
         let per_second = per_second.get();
@@ -33,7 +33,7 @@ impl RateLimits {
         }
     }
 
-    /// Waits until the caller may ask again.
+    /// Waits until the caller's rate allows another request.
     pub(crate) async fn wait(&self, caller: &Caller, address: IpAddr) {
         match caller.rights.scope.project() {
             Some(project) => self.projects.until_key_ready(project).await,
@@ -41,7 +41,7 @@ impl RateLimits {
         }
     }
 
-    /// Counts a request of whoever is known, or of a stranger.
+    /// Counts a request. `caller` is `None` if it is not authenticated.
     pub(super) fn count(&self, caller: Option<&Caller>, address: IpAddr) -> Result<(), Status> {
         match caller.and_then(|caller| caller.rights.scope.project()) {
             Some(project) => check(&self.projects, project).map_err(|wait| {
@@ -51,7 +51,7 @@ impl RateLimits {
         }
     }
 
-    /// Counts a request with a secret that may be guessed.
+    /// Counts a request that may be guessing a secret.
     pub(super) fn count_failed(&self, address: IpAddr) -> Result<(), Status> {
         check(&self.failed, &listener::whose(address)).map_err(from_here)
     }
@@ -61,12 +61,12 @@ fn from_here(wait: Duration) -> Status {
     errors::too_many("from this address", wait)
 }
 
-/// How long to wait, if that is necessary.
+/// Counts a request, or returns the time to wait if the rate is exceeded.
 fn check<K: Clone + Eq + Hash>(
     limiter: &DefaultKeyedRateLimiter<K>,
     key: &K,
 ) -> Result<(), Duration> {
-    /// Those that are remembered at one time; who rests is forgotten first.
+    /// Above this many keys, idle ones are dropped.
     const KEYS_MAX: usize = 10_000;
     const WAIT_MIN: Duration = Duration::from_millis(1);
     if limiter.len() > KEYS_MAX {
@@ -84,22 +84,22 @@ mod tests {
     use super::*;
     use crate::api::auth::tests::caller;
 
-    /// Who asks often is refused, told when to come again, and in nobody else's way.
+    /// A caller over its rate is refused with a retry delay; other callers are unaffected.
     #[test]
-    fn whoever_asks_too_often_is_refused_alone() {
+    fn only_the_caller_over_its_rate_is_refused() {
         let limits = RateLimits::new(NonZeroU32::MIN);
-        // A project, none for the cluster's, `?` for a stranger and `!` for a guess; where they are; what is too many.
+        // Caller (a project, empty for a cluster role, `?` for anonymous, `!` for a guess), address, exceeded limit.
         for (who, address, refusal) in [
             ("?", "192.0.2.1", ""),
             ("?", "192.0.2.1", "from this address"),
             ("", "192.0.2.1", "from this address"),
             ("?", "::ffff:192.0.2.1", "from this address"),
             ("", "192.0.2.2", ""),
-            // A network of one caller's own is one caller.
+            // An IPv6 /64 counts as one address.
             ("", "2001:db8::1", ""),
             ("", "2001:db8::2", "from this address"),
             ("", "2001:db8:0:1::1", ""),
-            // Projects are in the way of nobody at their address, and are the same at another one.
+            // A project does not count against its address, and has one rate across addresses.
             ("red", "192.0.2.1", ""),
             ("red", "192.0.2.3", "with credentials of project red"),
             ("blue", "192.0.2.3", ""),

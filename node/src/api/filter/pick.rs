@@ -1,4 +1,4 @@
-//! One value of a row, without making the row's JSON: what does not lie on the way to it is not looked at.
+//! Extracts one value from a row without building its JSON. Fields off the path are not serialized.
 
 use std::fmt::Display;
 
@@ -7,13 +7,12 @@ use serde::{
     ser::{Impossible, SerializeMap, SerializeStruct},
 };
 
-/// What stands at a path, as text. JSON leaves out what has its default: that is empty here, and so is what has
-/// parts of its own.
+/// Returns the value at a path as text. It is empty for a default value, which JSON omits, and for objects and lists.
 pub(super) fn text_at<T: Serialize + ?Sized>(row: &T, path: &[String]) -> String {
     row.serialize(Pick { path }).unwrap_or_default()
 }
 
-/// Looks for what stands at a path.
+/// A serializer that outputs only the value at a path.
 #[derive(Clone, Copy)]
 struct Pick<'p> {
     path: &'p [String],
@@ -41,7 +40,7 @@ impl Pick<'_> {
 /// A message or a map, field by field.
 struct Parts<'p> {
     pick: Pick<'p>,
-    /// Of a map: whether the next value is the one.
+    /// For maps: whether the last key matched the path.
     next: bool,
     found: Option<String>,
 }
@@ -99,7 +98,7 @@ impl SerializeMap for Parts<'_> {
     }
 }
 
-/// Methods for values that are text.
+/// Defines the methods for scalar values.
 macro_rules! texts {
     ($($method:ident($kind:ty);)*) => {
         $(fn $method(self, value: $kind) -> Found {

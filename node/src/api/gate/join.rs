@@ -1,4 +1,4 @@
-//! A machine that joins has no credential: its token is looked at before anything is proposed.
+//! Joining. The machine has no credential, so its token is checked before anything is proposed.
 
 use domain::{
     State,
@@ -17,7 +17,7 @@ use super::Gate;
 use crate::{api::errors, clock};
 
 impl Gate {
-    /// Admits a machine that shows a token.
+    /// Proposes to admit a machine that presents a join token.
     pub(in crate::api) async fn join(
         &self,
         join: Join,
@@ -31,8 +31,7 @@ impl Gate {
         self.0.propose(Principal::Joiner, None, command).await.map_err(errors::proposed)
     }
 
-    /// Refuses whoever shows a token that nobody knows. Anybody may try, so it must not become an entry of the log,
-    /// as what is decided on does.
+    /// Refuses an unknown token before proposing, so that anonymous callers cannot add entries to the log.
     async fn know_token(&self, join: &Join) -> Result<(), Status> {
         let refusal = |view: &View| {
             let shown =
@@ -42,13 +41,13 @@ impl Gate {
         if refusal(&self.0.view()).is_none() {
             return Ok(());
         }
-        // It may be newer than all that this node has heard of.
+        // The token may be newer than this node's state.
         let view = self.0.read(Consistency::Linearizable).await.map_err(errors::read)?;
         refusal(&view).map_or(Ok(()), |refusal| Err(errors::rejected(refusal)))
     }
 }
 
-/// Refuses the host whose name another one has: its node would join, and never drive it.
+/// Refuses a host whose name is taken: its node would join but never drive it.
 fn know_host(state: &State, host: &v1::JoiningHost) -> Result<(), Rejected> {
     let id: HostId = convert::id("hosts.id", &host.id)?;
     let name = convert::name("hosts.name", &host.name)?;

@@ -1,4 +1,4 @@
-//! Sessions are opened by whoever shows a credential or a code: that is looked at before anything is proposed.
+//! Opens sessions. The credential or sign-in code is checked before anything is proposed.
 
 use std::sync::Arc;
 
@@ -27,12 +27,12 @@ use crate::{
 pub(in crate::api) type Own = (Arc<Credential>, Option<Arc<Session>>);
 
 impl Gate {
-    /// Opens a session for whoever shows this; its secret. Anybody may try, so what nobody knows must not become an
-    /// entry of the log.
+    /// Opens a session for a credential or sign-in code, and returns it with its secret. Unknown secrets are refused
+    /// first, so that anonymous callers cannot add entries to the log.
     pub(in crate::api) async fn sign_in(&self, shown: &str) -> Result<(Own, String), Status> {
         let known = |view: &View| auth::recognise(view, shown, true);
         let caller = match known(&self.0.view()) {
-            // It may be newer than all that this node has heard of.
+            // The secret may be newer than this node's state.
             Err(Unidentified::Unknown(_)) => {
                 let newest = self.0.read(Consistency::Linearizable).await;
                 let newest = newest.map_err(errors::read)?;
@@ -66,12 +66,12 @@ impl Gate {
         Ok((own(&view, credential, Some(key))?, session_secret(credential, &secret)))
     }
 
-    /// Who the caller is.
+    /// Returns the current caller's credential and session.
     pub(in crate::api) fn own(&self) -> Result<Own, Status> {
         self.own_of(&auth::caller()?)
     }
 
-    /// Who a caller is.
+    /// Returns a caller's credential and session.
     pub(in crate::api) fn own_of(&self, caller: &Caller) -> Result<Own, Status> {
         own(&self.0.view(), credential(caller)?, caller.session)
     }
@@ -94,9 +94,9 @@ fn own(view: &View, credential: CredentialId, session: Option<SessionKey>) -> Re
 }
 
 impl Gate {
-    /// Notes that the caller's session is used, if that is due.
+    /// Renews the caller's session in the background, if a renewal is due.
     pub(in crate::api) fn note_use(&self, caller: &Caller) {
-        /// One at a time: whoever comes meanwhile comes again, or finds it noted.
+        /// One renewal at a time. A skipped session is renewed on its next request.
         static TURN: Semaphore = Semaphore::const_new(1);
         let Some(session) = caller.session else { return };
         let view = self.0.view();

@@ -1,4 +1,4 @@
-//! People sign in without a credential: an identity provider has said who they are, and this node proposes it.
+//! Sign-in without a credential: an identity provider authenticates the user, and this node proposes a credential.
 
 use std::sync::Arc;
 
@@ -29,12 +29,12 @@ use crate::{
 };
 
 impl Gate {
-    /// The issuers with which people can sign in.
+    /// Returns the names of all issuers.
     pub(in crate::api) fn issuers(&self) -> Vec<String> {
         self.0.view().state.issuers.keys().map(ToString::to_string).collect()
     }
 
-    /// An issuer, in a view that has its client secret.
+    /// Returns an issuer, and a view that contains its client secret.
     pub(in crate::api) async fn issuer(
         &self,
         name: &str,
@@ -47,13 +47,13 @@ impl Gate {
         if let Some(issuer) = found(&view) {
             return Ok((view, issuer));
         }
-        // It may be newer than all that this node has heard of.
+        // The issuer may be newer than this node's state.
         let view = self.0.read(Consistency::Linearizable).await.map_err(errors::read)?;
         let issuer = found(&view).ok_or_else(|| errors::rejected(not_found("issuer", name)))?;
         Ok((view, issuer))
     }
 
-    /// Makes a credential for somebody whom an issuer has named, with its secret.
+    /// Creates a credential for a user whom an issuer has authenticated. Returns the caller and the bearer text.
     pub(in crate::api) async fn admit(
         &self,
         issuer: &Issuer,
@@ -79,7 +79,7 @@ impl Gate {
         Ok((Caller { principal, rights, session: None }, bearer(credential, &secret)))
     }
 
-    /// Makes a credential for somebody whom this node believes without one.
+    /// Proposes a credential command as this node, for a user that the node has authenticated itself.
     pub(in crate::api) async fn let_in(
         &self,
         command: CredentialCommand,
@@ -87,7 +87,7 @@ impl Gate {
         self.0.propose_as_node(Command::Credential(command)).await.map_err(errors::proposed)
     }
 
-    /// Opens a session for whoever was admitted. Nobody keeps the secret of the credential itself.
+    /// Opens a session for a user who has just signed in. The credential's own secret is discarded.
     pub(in crate::api) async fn open_session(
         &self,
         caller: &Caller,
@@ -95,7 +95,7 @@ impl Gate {
         self.begin(caller, |session| SessionCommand::Open { session, code: None }).await
     }
 
-    /// The groups that have a role. Some people are in hundreds of groups, and none of the others belongs in the log.
+    /// Keeps only the groups that have a role. A user may be in hundreds of groups, which do not belong in the log.
     fn members_among(&self, groups: Vec<String>, issuer: &Name) -> Vec<String> {
         let view = self.0.view();
         let is_member = |group: &String| {
@@ -107,7 +107,7 @@ impl Gate {
     }
 }
 
-/// A name that says whose credential it is. People sign in several times, so it ends like its id.
+/// Names a credential after its user. The last 8 characters of its id distinguish several sign-ins.
 pub(in crate::api) fn name_of(called: &str, id: CredentialId) -> Result<Name, Status> {
     const LETTERS_MAX: usize = 40;
     let plain = |letter: char| if letter.is_ascii_alphanumeric() { letter } else { '-' };
@@ -125,7 +125,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_login_is_called_after_its_person() {
+    fn credential_is_named_after_its_user() {
         let id = CredentialId::from_untyped_uuid(uuid::Uuid::from_u128(0xabcd_ef01));
         for (called, expected) in [
             ("alice", "alice-abcdef01"),

@@ -1,4 +1,4 @@
-//! Alerts, the rules that they come from, and silences.
+//! Alerts, alert rules and silences.
 
 use domain::{
     alert::{Alert, AlertCommand},
@@ -26,7 +26,7 @@ impl Alerts for Api {
         let key = |row: &Alert| {
             let project = row.project.as_ref().map(ToString::to_string);
             let project = project.unwrap_or_default();
-            // Of one that was removed and made again both may be there.
+            // An object that was deleted and recreated may have two alerts with the same name.
             format!("{}/{}/{project}/{}/{:?}", row.rule, row.of.noun(), row.name, row.of)
         };
         let mut rows: Vec<_> = view.alerts().map(|row| (key(row), row)).collect();

@@ -1,4 +1,4 @@
-//! Many changes over one call: each is what the call of its name is, without a call's cost.
+//! Many changes over one stream. Each behaves like the call of the same name, without its overhead.
 
 use std::{
     collections::HashMap,
@@ -22,7 +22,7 @@ use crate::api::{
     measure::{Asked, STREAM, Series},
 };
 
-/// Changes of one stream that are decided at a time.
+/// Most changes of one stream that are in progress at once.
 const AT_A_TIME: usize = 256;
 
 #[tonic::async_trait]
@@ -39,7 +39,7 @@ impl Changes for Api {
         let address = connection.and_then(TcpConnectInfo::remote_addr).map(|it| it.ip());
         let place = Arc::new(self.streams.take(&caller)?);
         let (limits, asker) = (self.limits.clone(), caller.clone());
-        // One message waits for its turn, and those after it have not been read.
+        // The rate limit applies backpressure: while one message waits, no more are read.
         let asked = request.into_inner().then(move |asked| {
             let (limits, asker) = (limits.clone(), asker.clone());
             async move {
@@ -65,7 +65,7 @@ impl Changes for Api {
 }
 
 impl Api {
-    /// One of them, in its caller's name: what holds for a call holds for it.
+    /// Executes one change as the caller, with the same authorization and metrics as a call.
     async fn make_one(
         &self,
         caller: auth::Caller,
@@ -101,8 +101,8 @@ impl Api {
             Change::RenewLock(asked) => self.renew_lock(Request::new(asked)).await,
             Change::ReleaseLock(asked) => self.release_lock(Request::new(asked)).await,
             Change::AcquireLock(asked) => {
-                // One that waited would be in the way of the release that it waits for. The others are boxed as
-                // calls are: what is not makes every change large, and each is moved about before it begins.
+                // Never wait here: that could block the release later in the stream. Boxed like the other calls,
+                // because an unboxed future would enlarge the future of every change, which is moved before it starts.
                 let acquired = Box::pin(self.acquire(Request::new(asked), Duration::ZERO));
                 return Ok(Answer::Lock(acquired.await?));
             }
@@ -111,7 +111,7 @@ impl Api {
     }
 }
 
-/// What of each method is counted.
+/// Metric series by method.
 static SERIES: LazyLock<HashMap<&'static str, Arc<Series>>> =
     LazyLock::new(|| METHODS.iter().map(|method| (*method, Series::new(STREAM, method))).collect());
 
@@ -130,7 +130,7 @@ const METHODS: [&str; 12] = [
     "Locks/ReleaseLock",
 ];
 
-/// The call that does the same.
+/// Returns the name of the equivalent call.
 fn method(change: &Change) -> &'static str {
     let [
         create,

@@ -1,4 +1,4 @@
-//! The cluster itself: where it stands, who belongs to it, who may join.
+//! The cluster's status, its nodes, and joining.
 
 mod backups;
 
@@ -27,7 +27,7 @@ use crate::api::{
     visible::Visible,
 };
 
-/// Bytes of an address that a node may give itself: the longest name of a machine, and a port.
+/// Longest address of a node, bytes: a host name and a port.
 const ADDRESS_BYTES_MAX: usize = 255 + ":65535".len();
 
 fn node<'a>(state: &'a State, text: &str) -> Option<&'a Node> {
@@ -83,13 +83,13 @@ fn member(group: &Group, node: &Node) -> v1::Node {
     }
 }
 
-/// Whether a read may show no older state than there is.
+/// Whether the request asks for a linearizable read.
 fn is_newest(freshness: Option<&v1::Freshness>) -> bool {
     freshness.is_none_or(|freshness| *freshness == v1::Freshness::default())
 }
 
 impl Api {
-    /// What every client may know: which cluster it is, and where its nodes are.
+    /// Returns the part that every caller may see: the cluster's identity and its nodes' addresses.
     fn in_brief(&self, seen: &Visible) -> v1::Cluster {
         let group = self.gate.group();
         let name = |id: NodeId| seen.node(id).map(|node| node.name.to_string()).unwrap_or_default();
@@ -117,7 +117,7 @@ impl Api {
         }
     }
 
-    /// What the leader says of the cluster, when another node leads and answers soon.
+    /// Fetches the cluster's status from the leader. `None` if there is none or it does not respond within 2 s.
     async fn ask_leader(
         &self,
         state: &State,
@@ -140,7 +140,7 @@ impl Clusters for Api {
         let (caller, _, message) = request.into_parts();
         let view = self.view(message.freshness.as_ref()).await?;
         let answer = self.in_brief(&view);
-        // A client for one project learns whom it may ask.
+        // A project's caller gets only the summary, to discover nodes.
         let Ok(state) = view.whole() else { return Ok(Response::new(answer)) };
         let group = self.gate.group();
         let asks = !group.leads && is_newest(message.freshness.as_ref());

@@ -1,4 +1,4 @@
-//! Credentials, of people and of service accounts.
+//! Credentials of users and service accounts.
 
 use domain::{
     credential::{CredentialCommand, Emergency},
@@ -49,8 +49,7 @@ impl Credentials for Api {
             }))
         });
         let outcome = created.await?.into_inner();
-        // A repeated request is answered with the first one's object, whose secret nobody has any
-        // more.
+        // A retry returns the first request's credential, whose secret is no longer known.
         let shown = outcome.object == id.to_string();
         let bearer = if shown { bearer(id, &secret) } else { String::new() };
         Ok(Response::new(v1::CreateCredentialResponse { outcome: Some(outcome), bearer }))

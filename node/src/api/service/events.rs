@@ -14,7 +14,7 @@ use crate::{
     metrics,
 };
 
-/// Between two bookmarks while nothing happens.
+/// Interval between bookmarks on an idle watch.
 const BOOKMARK_INTERVAL: Duration = Duration::from_secs(5);
 
 #[tonic::async_trait]
@@ -41,10 +41,10 @@ impl Events for Api {
             0 => Revision::from_u64(view.revision()),
             since => Revision::from_u64(since),
         };
-        // Refused at once, and not as a stream that ends.
+        // Fail the call itself, not the stream.
         view.expect_events(cursor)?;
         let authors = (!message.by.is_empty()).then(|| view.names_of(&message.by));
-        // Whoever begins now learns at once from where to go on.
+        // A watch that starts now gets a bookmark at once, so that it can resume.
         let begin = v1::WatchResponse { event: None, bookmark: cursor.as_u64() };
         let ready = if message.since_revision == 0 { vec![begin] } else { Vec::new() };
         let watcher = Watcher {
@@ -71,17 +71,17 @@ impl Events for Api {
     }
 }
 
-/// A cursor into the ring. It holds no events of its own but those of one look.
+/// A cursor into the event ring. It buffers one batch at most.
 struct Watcher {
     api: Api,
     views: Views,
     request: v1::WatchRequest,
-    /// Whose changes are wanted, if not everybody's.
+    /// Sends only changes by these authors; `None` for all.
     authors: Option<BTreeSet<String>>,
     cursor: Revision,
     bookmarked: Instant,
     next_look: Instant,
-    /// What is to be sent, newest first.
+    /// Messages to send, newest first.
     ready: Vec<v1::WatchResponse>,
     given: telemetry::series::Counter,
     _present: telemetry::Present,
@@ -110,10 +110,10 @@ impl Watcher {
         }
     }
 
-    /// Takes what is new, a bounded number of events at a time.
+    /// Fetches the next batch of events.
     fn take_new(&mut self) -> Result<(), Box<Status>> {
         const EVENTS_MAX: usize = 256;
-        /// Least time between two looks, once everything is told: many events then share a message to the network.
+        /// Least interval between batches once the watcher has caught up, so that many events share a network write.
         const PAUSE: Duration = Duration::from_millis(20);
         let view = self.views.newest();
         let wanted =
@@ -139,7 +139,7 @@ impl Watcher {
     }
 }
 
-/// Whether a watch asks for a change, which is `by` somebody. Whoever watches one project is not sent what belongs to others.
+/// Whether a change matches a watch's kinds, project and authors.
 fn wants(
     watch: &v1::WatchRequest,
     authors: Option<&BTreeSet<String>>,
@@ -148,7 +148,7 @@ fn wants(
 ) -> bool {
     let v1::WatchRequest { kinds, project, .. } = watch;
     let kind = kinds.is_empty() || kinds.contains(&change.kind);
-    // Of a VM that has been removed since, nobody knows the project; its deletion follows.
+    // The project of a VM that was deleted since is unknown; its deletion event follows.
     let lost = change.kind == "vm" && change.vm.is_none() && !change.deleted;
     let elsewhere = lost || (!change.project.is_empty() && change.project != *project);
     let author = authors.is_none_or(|authors| authors.contains(by));

@@ -42,12 +42,12 @@ pub(super) fn host<'a>(state: &'a State, text: &str) -> Option<&'a Host> {
     )
 }
 
-/// The host of this name or id. Hosts are for callers that see the whole cluster.
+/// Finds a host by name or id. Needs a cluster role.
 fn known<'a>(seen: &'a Visible, text: &str) -> Result<&'a Host, Refused> {
     host(seen.whole()?, text).ok_or_else(|| not_found("host", text).into())
 }
 
-/// Why VMs have not left a host that is drained, though they could: of each the newest failure.
+/// Returns each VM's latest migration failure in the host's drain.
 fn failures(state: &State, host: &Host) -> BTreeMap<VmId, String> {
     let failed = host.drain.into_iter().flat_map(|drain| state.failed_parts(drain));
     let mut reasons = BTreeMap::new();
@@ -83,7 +83,7 @@ impl Api {
         schedule: Schedule,
     ) -> Reply {
         let v1::ScheduleHostRequest { mutation, host } = request.into_inner();
-        // What is wanted goes into the digest: the same request id for another verb is another one.
+        // The schedule is part of the digest, so the same request id with another verb is not a retry.
         let verb = Scheduling { host, schedule: schedule.as_str().to_owned() };
         self.change_as(SCHEDULING, mutation, &verb, |verb, seen, operation| {
             let row = known(seen, &verb.host)?;
@@ -94,7 +94,7 @@ impl Api {
     }
 }
 
-/// The changes of a host's labels.
+/// Returns the label changes; `None` removes a label.
 fn labels(message: &v1::LabelHostRequest) -> Result<BTreeMap<LabelKey, Option<String>>, Rejected> {
     let mut labels = BTreeMap::new();
     for (label, value) in &message.set {

@@ -24,15 +24,15 @@ use crate::api::{
 const MESSAGE: &str = "novacron.v1.Image";
 
 impl Api {
-    /// Refuses files that the node does not have which is said to hold them, and such that are not what they are said
-    /// to be. The answer is the size of the disk among them, MiB.
+    /// Checks that `holder` has the files and that their headers match their declared parts. Returns the disk's size,
+    /// MiB.
     async fn look_at(&self, holder: &str, files: &[File]) -> Result<u32, Status> {
         let view = self.view(None).await?;
         let node = view.nodes().find(|node| node.name.as_str() == holder);
-        // Without a node `decide` says what is missing.
+        // `decide` reports an unknown holder.
         let Some(node) = node else { return Ok(0) };
         let mut disk_mib = 0;
-        // More `decide` refuses.
+        // `decide` refuses more than two files.
         for file in files.iter().take(2) {
             let head = self.head_for(&view, node.id, file.sha256).await.map_err(|why| {
                 let message = format!("{holder} cannot be asked for {}: {why}", file.sha256);
@@ -51,7 +51,7 @@ impl Api {
         Ok(disk_mib)
     }
 
-    /// How a file begins that a node has, if it is there for the caller.
+    /// Like [`Api::head_at`], but `None` if the caller needs an upload receipt and has none.
     async fn head_for(
         &self,
         view: &Visible,
@@ -66,7 +66,7 @@ impl Api {
         self.head_at(node, file).await
     }
 
-    /// How a file begins that a node has, if it has it.
+    /// Reads the first bytes of a file on a node. `None` if the node lacks the file.
     async fn head_at(&self, node: NodeId, file: Digest) -> Result<Option<Vec<u8>>, String> {
         if node == self.gate.node() {
             return Ok(self.images.hold(file).and_then(|_| self.images.head(file)));
@@ -83,8 +83,8 @@ impl Api {
     }
 }
 
-/// Where an image came from, for everybody to read: neither the user and the password of its address, nor a query,
-/// which may be a signature.
+/// Strips user, password, query and fragment from an image's origin, which everybody can read. A query may hold a
+/// signature.
 fn without_secrets(origin: &str) -> String {
     let Some((scheme, rest)) = origin.split_once("://") else { return origin.to_owned() };
     let (authority, path) = rest.split_at(rest.find(['/', '?', '#']).unwrap_or(rest.len()));
@@ -93,12 +93,12 @@ fn without_secrets(origin: &str) -> String {
     format!("{scheme}://{host}{path}")
 }
 
-/// What the list is ordered by: images of one project follow those that every project may use. The keys must have the
-/// order of the rows, or a page would leave images out.
+/// Returns the list key: shared images first, then each project's. Keys must sort like the rows, or pages would skip
+/// images.
 fn key(project: Option<&Name>, name: &Name) -> String {
     match project {
         None => name.to_string(),
-        // `~` sorts after every name, and NUL before all that a longer name may go on with.
+        // `~` sorts after every name, and NUL before every character of a longer project name.
         Some(project) => format!("~{project}\0{name}"),
     }
 }
@@ -113,7 +113,7 @@ impl Images for Api {
         let disk_mib = match self.look_at(&message.holder, &files).await {
             Ok(disk_mib) => disk_mib,
             Err(refused) => {
-                // The first attempt may have been made while the holder lived.
+                // This may be a retry whose first attempt succeeded while the holder was up.
                 return self.answered_before(message).await?.ok_or(refused);
             }
         };
@@ -125,7 +125,7 @@ impl Images for Api {
                 name: name.clone(),
                 project: seen.scope(&message.project)?.project().cloned(),
                 files: files.clone(),
-                // Before all nodes know of it, it is measured later.
+                // Before protocol 5 the size is measured later.
                 disk_mib: if seen.protocol_version() >= 5 { disk_mib } else { 0 },
                 origin: without_secrets(&message.origin),
                 holder: holder.map(|node| node.id),
@@ -174,7 +174,7 @@ impl Images for Api {
 mod tests {
     use super::*;
 
-    /// The state has images in the order of their projects and names.
+    /// The state orders images by project and name.
     #[test]
     fn keys_are_in_the_order_of_the_rows() {
         let name = |text: &str| Name::new(text).unwrap();
@@ -193,7 +193,7 @@ mod tests {
     }
 
     #[test]
-    fn an_origin_tells_no_secret() {
+    fn secrets_are_stripped_from_origins() {
         let table = [
             ("debian.qcow2", "debian.qcow2"),
             ("./a?b@c", "./a?b@c"),

@@ -1,4 +1,4 @@
-//! Issuers: identity providers with which people sign in.
+//! Issuers: identity providers with which users sign in.
 
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use domain::{
@@ -28,7 +28,7 @@ fn known<'a>(seen: &'a Visible, text: &str) -> Result<&'a Issuer, Refused> {
     found.map(|row| &**row).ok_or_else(|| not_found("issuer", text).into())
 }
 
-/// What stands for a secret where requests are compared.
+/// Returns a keyed hash that replaces the secret in the request's digest.
 fn mark(sealer: &Sealer, secret: &str) -> String {
     URL_SAFE_NO_PAD.encode(sealer.mark(secret.as_bytes()))
 }

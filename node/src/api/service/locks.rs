@@ -29,7 +29,7 @@ fn key(seen: &Visible, project: &str, lock: &str) -> Result<LockKey, Refused> {
     Ok((seen.project(project)?, convert::name("lock", lock)?))
 }
 
-/// What has become of a request.
+/// The state of a request to acquire a lock.
 enum Standing {
     Held(Lock),
     Waits,
@@ -87,8 +87,8 @@ impl Locks for Api {
     }
 }
 
-/// What is asked of a held lock. The verb goes into the digest: the same request id for another verb
-/// is another request.
+/// A renewal or release, for the request digest. It includes the verb, so the same request id with another verb is not
+/// a retry.
 #[derive(Clone, PartialEq, prost::Message)]
 struct Verb {
     #[prost(string, tag = "1")]
@@ -98,7 +98,7 @@ struct Verb {
 }
 
 impl Api {
-    /// Takes a lock, and waits so long if somebody has it.
+    /// Acquires a lock, waiting up to the timeout if it is held.
     pub(super) async fn acquire(
         &self,
         request: Request<v1::AcquireLockRequest>,
@@ -121,7 +121,7 @@ impl Api {
         if validates {
             return Ok(v1::AcquireLockResponse { outcome: Some(outcome), ..Default::default() });
         }
-        // A repeated request goes on with the first one's ticket.
+        // A retry continues with the first request's ticket.
         let ticket = outcome.object.parse().map_err(|_| Status::internal("a ticket is no id"))?;
         self.gate.read(Consistency::AtLeast(Revision::from_u64(outcome.revision))).await?;
         let mut views = self.gate.views()?;

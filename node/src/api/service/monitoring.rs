@@ -1,4 +1,4 @@
-//! What VMs and hosts use: each node has what it measured; whoever is asked asks the others.
+//! Resource usage of VMs and hosts. Each node stores its own samples; the node that gets a request queries the others.
 
 use std::{collections::BTreeMap, time::Duration};
 
@@ -17,12 +17,12 @@ use crate::{
     clock::wall_ms,
 };
 
-/// How long another node may take: what it has is missing then.
+/// Timeout for another node. Its samples are omitted after that.
 const PATIENCE: Duration = Duration::from_secs(3);
-/// How far back is told, if nobody says.
+/// Default length of the time window, seconds.
 const SINCE_S: u64 = 3_600;
 
-/// Asks the other nodes the same, all at once: their answers, and who did not answer.
+/// Sends a request to the other nodes concurrently. Returns their responses and the names of those that failed.
 macro_rules! ask {
     ($others:expr, $method:ident, $message:expr) => {{
         let asked = $others.into_iter().map(|(name, node)| {
@@ -42,13 +42,13 @@ macro_rules! ask {
     }};
 }
 
-/// The answers, and who gave none.
+/// Splits results into responses and the names of nodes that failed.
 fn parted<A>(asked: Vec<(String, Result<A, client::Error>)>) -> (Vec<A>, Vec<String>) {
     let (mut answers, mut silent) = (Vec::new(), Vec::new());
     for (name, answer) in asked {
         match answer {
             Ok(answer) => answers.push(answer),
-            // It has not heard of it yet, so it has nothing of it.
+            // The node does not know the object yet, so it has no samples.
             Err(client::Error::Refused(status)) if status.code() == Code::NotFound => {}
             Err(error) => {
                 tracing::debug!(%name, %error, "a node did not say what its hosts use");
@@ -67,7 +67,7 @@ impl Monitoring for Api {
         let id = view.vm(&message.project, &message.vm)?.id;
         let window = Window::of(message.since_seconds, message.step_seconds)?;
         let own = self.measured(Measured::Vm(id), window).await?;
-        // It may have been on any host.
+        // The VM may have run on any host.
         let others = self.neighbours(&view, &metadata, PATIENCE);
         let (others, silent) = ask!(others, get_vm_metrics, message);
         Ok(Response::new(window.series(own, others, silent)))
@@ -95,7 +95,7 @@ impl Monitoring for Api {
         let (metadata, _, message) = request.into_parts();
         let view = self.seen(&metadata, message.freshness.as_ref()).await?;
         let project = match message.project.as_str() {
-            // As in other lists.
+            // All projects, as in other lists.
             "" | "-" => None,
             text => Some(view.project(text)?),
         };
@@ -118,7 +118,7 @@ impl Monitoring for Api {
     }
 }
 
-/// From when to when, and how far apart.
+/// A time range in Unix seconds, and the interval between samples.
 #[derive(Clone, Copy)]
 struct Window {
     step: Step,
@@ -143,7 +143,7 @@ impl Window {
         Ok(Window { step, from_s: to_s.saturating_sub(since_s), to_s })
     }
 
-    /// All samples, each time once.
+    /// Merges the samples of all nodes, keeping one for each timestamp.
     fn series(
         self,
         own: Vec<(u64, Sample)>,
@@ -187,7 +187,8 @@ fn together(
 }
 
 impl Api {
-    /// A view for what is asked: what there is to be found was looked for by who passed it on.
+    /// Returns the view for a request. A forwarded request uses the local state, since the first node has done the
+    /// fresh read.
     async fn seen(
         &self,
         metadata: &MetadataMap,
@@ -212,7 +213,7 @@ impl Api {
         let uses = newest.filter_map(|(of, (at_s, found))| {
             let Measured::Vm(id) = of else { return None };
             let vm = seen.vm_of(id).filter(|vm| project.is_none_or(|it| *it == vm.project))?;
-            // What was measured here before it moved is told there.
+            // After a migration the new host's node reports the VM; skip old local samples.
             let (host, _) = seen.host(vm).filter(|(_, node)| *node == self.gate.node())?;
             Some(v1::Use {
                 project: vm.project.to_string(),

@@ -21,8 +21,8 @@ const MESSAGE: &str = "novacron.v1.Operation";
 const WAIT_MS_DEFAULT: u32 = 30_000;
 const WAIT_MS_MAX: u32 = 60_000;
 
-/// A verb whose message says nothing but the operation. The verb's name goes into the digest: the same
-/// request id for another verb is another request.
+/// An action on an operation, for the request digest. It includes the verb, so the same request id with another verb is
+/// not a retry.
 #[derive(Clone, PartialEq, prost::Message)]
 struct Asked {
     #[prost(string, tag = "1")]

@@ -11,7 +11,7 @@ use crate::api::{
     list::{Lazy, page},
 };
 
-/// The pool of this name or id. One of two with the same name has to be called by its id.
+/// Finds a pool by name or id. A name that several pools share is refused.
 fn known(all: Vec<Pool>, text: &str) -> Result<Pool, Status> {
     let (id, name) = (text.parse::<PoolId>().ok(), Name::new(text).ok());
     let is_it = |pool: &Pool| Some(pool.id) == id || Some(&pool.name) == name.as_ref();

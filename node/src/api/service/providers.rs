@@ -1,4 +1,4 @@
-//! Providers: accounts at clouds. Their credentials come in here, and never go out.
+//! Providers: cloud accounts. The API accepts their credentials but never returns them.
 
 mod account;
 mod deletion;
@@ -57,7 +57,7 @@ fn regions_of(state: &State, provider: ProviderId) -> BTreeSet<String> {
 }
 
 impl Api {
-    /// Opens the account of a provider with new credentials, which must be for the same one.
+    /// Verifies new credentials for a provider. They must belong to the same account.
     async fn reopen(
         &self,
         message: &v1::UpdateProviderRequest,
@@ -269,7 +269,7 @@ impl Providers for Api {
         let _place = self.uploads.take(&auth::caller()?)?;
         let map = |called: &str, validate_only| {
             let v1::UploadImageRequest { provider, region, image } = message.clone();
-            // No request id: an upload may last longer than those are remembered, and the same mapping changes nothing.
+            // No request id: an upload may outlast the time for which ids are remembered, and mapping is idempotent.
             let mutation = Some(v1::Mutation { validate_only, ..Default::default() });
             let called = called.to_owned();
             self.map_image(Request::new(v1::MapImageRequest {
@@ -280,7 +280,7 @@ impl Providers for Api {
                 called,
             }))
         };
-        // What could not be mapped is not uploaded.
+        // Validate the mapping before uploading.
         map("it", true).await?;
         let view = self.view(None).await?;
         let row = known(&view, &message.provider)?;
@@ -313,7 +313,7 @@ impl Providers for Api {
             large.map(|offer| convert::provider::offer(row, &region.name, offer, &currency))
         });
         let mut offers: Vec<_> = offers.collect();
-        // What has no known price comes last.
+        // Offers without a known price come last.
         offers.sort_by_key(|offer| (offer.price_micros_per_hour == 0, offer.price_micros_per_hour));
         Ok(Response::new(v1::ListOffersResponse { offers }))
     }

@@ -1,4 +1,4 @@
-//! A search over all that a caller sees.
+//! Prefix search over all objects that the caller may see.
 
 use proto::{convert::invalid, v1, v1::searches_server::Searches};
 use tonic::{Request, Response};
@@ -21,7 +21,7 @@ impl Searches for Api {
         }
         let limit = if limit == 0 { LIMIT_DEFAULT } else { limit.min(LIMIT_MAX) };
         let most = usize::try_from(limit).unwrap_or(usize::MAX);
-        // Nobody waits for the leader while typing.
+        // Use the local state: search as you type must not wait for the leader.
         Ok(Response::new(v1::SearchResponse { hits: self.gate.latest()?.search(&begin, most) }))
     }
 }

@@ -1,4 +1,4 @@
-//! The key that encrypts secrets. Its recovery key is told once; what it encrypts, never.
+//! The data key, which encrypts secrets. The API returns its recovery key once, and the secrets never.
 
 use domain::envelope::Command;
 use proto::{convert, v1, v1::secrets_server::Secrets};
@@ -23,14 +23,14 @@ impl Secrets for Api {
         request: Request<v1::CreateDataKeyRequest>,
     ) -> Reply<v1::CreateDataKeyResponse> {
         let message = request.get_ref();
-        // The newest state: no secret in it may be left behind.
+        // Use the newest state, so that every secret is re-encrypted.
         let view = self.view(None).await?;
         let sealer = Sealer::new(&self.files.authority);
         let (key, recovery_key) = sealer
             .create_key(view.whole()?, message.replaces, message.discard_secrets)
             .map_err(errors::rejected)?;
         let created = self.change(request, |_, _, _| Ok(Command::DataKey(key.clone()))).await?;
-        // A repeated request is answered with the first one's key, whose recovery key nobody has any more.
+        // A retry returns the first request's key, whose recovery key is no longer known.
         let view = self.view(None).await?;
         let is_shown = sealer.unlock(view.whole()?, &recovery_key).is_ok();
         let recovery_key = if is_shown { recovery_key } else { String::new() };

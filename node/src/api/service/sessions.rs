@@ -1,4 +1,4 @@
-//! Sessions of browsers, and who one is.
+//! Browser sessions, and the caller's identity.
 
 mod sign_ins;
 
@@ -13,7 +13,7 @@ use tonic::{Request, Response, Status, metadata::MetadataValue};
 
 use crate::api::{Api, Reply, auth, errors};
 
-/// An answer with a cookie.
+/// Builds a response that sets a cookie.
 fn with_cookie<T>(answer: T, cookie: String) -> Reply<T> {
     let mut response = Response::new(answer);
     let cookie = MetadataValue::try_from(cookie);
@@ -28,7 +28,7 @@ impl Sessions for Api {
         &self,
         request: Request<v1::CreateSessionRequest>,
     ) -> Reply<v1::Session> {
-        // People paste it with the end of the line.
+        // A pasted secret may end with a newline.
         let ((credential, session), secret) =
             self.gate.sign_in(request.get_ref().secret.trim()).await?;
         let session = convert::session::session(&credential, session.as_deref());

@@ -79,7 +79,7 @@ impl Tokens for Api {
 }
 
 impl Api {
-    /// The text that `novacron join` takes: it names the nodes that are up.
+    /// Formats the token for `novacron join`, with the API addresses of all nodes.
     fn join_secret(&self, secret: String) -> Result<String, Status> {
         let pin = identity::pin(self.files.authority.certificate_pem())
             .map_err(|error| Status::internal(error.to_string()))?;

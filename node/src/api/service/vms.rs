@@ -229,8 +229,8 @@ impl Vms for Api {
     }
 }
 
-/// A verb whose message says nothing but the VM. The verb's name goes into the digest: the same
-/// request id for another verb is another request.
+/// An action on a VM, for the request digest. It includes the verb, so the same request id with another verb is not a
+/// retry.
 #[derive(Clone, PartialEq, prost::Message)]
 struct Verb {
     #[prost(string, tag = "1")]
@@ -257,7 +257,7 @@ impl Api {
     }
 }
 
-/// What a host is to a VM, as the API shows it.
+/// Converts the planner's result for one host to its API message.
 pub(super) fn show_verdict(state: &State, verdict: Verdict) -> Option<v1::HostVerdict> {
     Some(v1::HostVerdict {
         host: state.hosts.get(&verdict.host)?.name.to_string(),
@@ -269,8 +269,8 @@ pub(super) fn show_verdict(state: &State, verdict: Verdict) -> Option<v1::HostVe
     })
 }
 
-/// Refuses a target host that cannot take the VM: the migration would wait until somebody changes that. A host that is
-/// unreachable or away comes back by itself. What else is wrong with the migration is for the law to say.
+/// Refuses a target host that cannot take the VM, since the migration would wait until an admin intervenes. Unreachable
+/// and away hosts pass, because they come back by themselves. The state machine reports all other problems.
 fn expect_fit(state: &State, vm: &Vm, to: &Host) -> Result<(), Rejected> {
     let is_there = to.is_reachable() && state.away_for_ms(to.id).is_none();
     if !is_there || may_migrate(state, vm).is_err() {

@@ -15,7 +15,7 @@ impl Visible {
         self.state().alerts.values().map(|row| &**row).filter(|row| self.sees_row(*row))
     }
 
-    /// The alert of a rule that is about what has this name; of VMs, in this project.
+    /// Finds a rule's alert for the named object. VMs are looked up in `project`.
     pub(in crate::api) fn alert(
         &self,
         rule: &Name,
@@ -26,7 +26,7 @@ impl Visible {
             alert.name == name && alert.project.as_ref().is_none_or(|of| of == project)
         };
         let found = self.state().alerts_of(rule).filter(|row| self.sees_row(*row)).filter(is_of);
-        // One that was removed and made again may have one that is over.
+        // A recreated object may also have a resolved alert; prefer the other.
         let found = found.min_by_key(|alert| alert.state == AlertState::Resolved);
         let text: String = name.chars().take(64).collect();
         let missing = format!("rule {rule} has no alert of {text}");

@@ -16,18 +16,18 @@ impl Visible {
         rows.filter(|row| self.sees_row(*row))
     }
 
-    /// The scope that a request names. Without a name it is the caller's own.
+    /// Resolves a request's scope. Empty means the caller's own.
     pub(in crate::api) fn scope(&self, project: &str) -> Result<Scope, Refused> {
         Ok(self.owner(project)?.map_or(Scope::Cluster, Scope::Project))
     }
 
-    /// Whether the author of an event is somebody of another project.
+    /// Whether an event's author is a credential of another project.
     pub(super) fn is_stranger(&self, author: &str) -> bool {
         let id = author.strip_prefix("credential:").and_then(|id| id.parse().ok());
         id.is_some_and(|id| self.is_foreign(id))
     }
 
-    /// Whether a credential is one of another project. Of one that is gone nobody knows.
+    /// Whether a credential belongs to another project than the caller's. A deleted one is assumed to.
     pub(super) fn is_foreign(&self, id: CredentialId) -> bool {
         let Some(own) = self.own() else { return false };
         let row = self.state().credentials.get(&id);

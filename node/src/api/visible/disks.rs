@@ -19,7 +19,7 @@ impl Visible {
         found.map(|row| &**row).ok_or_else(|| not_found("volume", text).into())
     }
 
-    /// Those of a project, by name.
+    /// A project's volumes, ordered by name.
     pub(in crate::api) fn volumes(&self, project: &Name) -> impl Iterator<Item = &Volume> {
         let rows = self.state().volumes_in(project).map(|row| &**row);
         rows.filter(|row| self.sees_row(*row))
@@ -36,7 +36,7 @@ impl Visible {
         found.map(|row| &**row).ok_or_else(|| not_found("snapshot", text).into())
     }
 
-    /// Those of a VM, by name.
+    /// A VM's snapshots, ordered by name.
     pub(in crate::api) fn snapshots(&self, vm: &Vm) -> impl Iterator<Item = &Snapshot> {
         self.state().snapshots_of(vm.id).map(|row| &**row)
     }

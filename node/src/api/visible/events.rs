@@ -1,4 +1,4 @@
-//! Events. A project is told of what belongs to it, and of the images that all may use.
+//! Events. A project sees those about its own objects and about shared images.
 
 mod wanted;
 
@@ -35,9 +35,10 @@ const LIMIT_DEFAULT: u32 = 100;
 const LIMIT_MAX: u32 = 1_000;
 
 impl Visible {
-    /// Whether the caller sees this change of something of this kind that belongs there; nowhere if that is empty.
+    /// Whether the caller may see a change to an object of this project and kind. `project` is empty for the cluster's
+    /// objects.
     fn sees_change(&self, at: Revision, project: &str, kind: &str) -> bool {
-        // Who has access is listed for admins alone, too.
+        // Only admins may list these kinds, so only they see the events.
         let is_access =
             [Credential::KIND, Member::KIND, Session::KIND, JoinToken::KIND].contains(&kind);
         if is_access && self.role() != Role::Admin {
@@ -49,7 +50,7 @@ impl Visible {
         })
     }
 
-    /// Whether the caller may read all that it sees of events, so that [`Visible::show_event`] leaves it as it is.
+    /// Whether nothing is redacted for the caller, so that [`Visible::show_event`] changes nothing.
     fn reads_all(&self) -> bool {
         self.own().is_none() && self.role() >= Role::Operator
     }
@@ -73,7 +74,7 @@ impl Visible {
         }
     }
 
-    /// The newest events that are asked for, oldest first.
+    /// Returns the newest matching events, oldest first.
     pub(in crate::api) fn events(
         &self,
         asked: &v1::ListEventsRequest,
@@ -108,13 +109,13 @@ impl Visible {
         Ok(events.collect())
     }
 
-    /// Whether there are events after this revision.
+    /// Fails if the events after this revision were compacted.
     pub(in crate::api) fn expect_events(&self, since: Revision) -> Result<(), Status> {
         self.state().events.after(since).map(drop).map_err(errors::compacted)
     }
 
-    /// The next events after a revision, at most so many, with those of their changes that are wanted. That is asked with
-    /// the name of a change's author, as far as the caller may know it.
+    /// Returns up to `most` events after a revision, each with the changes that match the predicate. The predicate also
+    /// gets the name of the change's author, empty if the caller may not see it.
     pub(in crate::api) fn events_after(
         &self,
         since: Revision,
@@ -155,13 +156,13 @@ fn clear_unknown(past: &Past, vm: &mut v1::Vm) {
     }
 }
 
-/// Who made a change of an event. What somebody elsewhere asks for may set off what waits here: then nobody is named.
+/// Returns the author to show for a change. It is hidden if another project's request triggered the change.
 fn shown_author(is_stranger: bool, change: &v1::Change) -> &str {
-    // An operation has an author of its own.
+    // An operation's change names the operation's own author.
     if is_stranger && change.kind != "operation" { "" } else { &change.by }
 }
 
-/// The newest events as the API shows them: all who watch want the same ones.
+/// Cache of the newest events as API messages, shared by all watchers.
 #[derive(Default)]
 pub(crate) struct Shown(Mutex<Newest>);
 
@@ -173,9 +174,9 @@ struct Newest {
 
 impl Shown {
     fn event(&self, state: &State, event: &Event) -> Shared<v1::Event> {
-        /// Of all that are kept, as they are sent.
+        /// Size of the cache, in encoded bytes.
         const BYTES_MAX: usize = 4 * 1024 * 1024;
-        // Held while an event is made: who waits wants the same one.
+        // Held during the conversion: other watchers need the same event.
         let mut newest = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(shown) = newest.events.get(&event.revision) {
             return shown.clone();

@@ -1,4 +1,4 @@
-//! Images: those that every project may use, and those of one.
+//! Images: shared ones, and those of one project.
 
 use domain::{
     id::{Digest, ImageId},
@@ -16,7 +16,7 @@ impl Visible {
         row.project.as_ref().is_none_or(|project| self.sees(project))
     }
 
-    /// An image by its id, or by what its name means in a project. Without a project it is one that all may use.
+    /// Finds an image by id, or by name as a project resolves it. Without a project, a name means a shared image.
     pub(in crate::api) fn image(&self, project: &str, text: &str) -> Result<&Image, Refused> {
         let (state, project) = (self.state(), self.owner(project)?);
         let named = |name: Name| match &project {
@@ -28,15 +28,15 @@ impl Visible {
         found.ok_or_else(|| not_found("image", text).into())
     }
 
-    /// Those that every project may use come first, by name; then those of each project.
+    /// Shared images first, ordered by name; then those of each project.
     pub(in crate::api) fn images(&self) -> impl Iterator<Item = &Image> {
         let rows = self.state().images_by_name().map(|row| &**row);
         rows.filter(|row| self.sees_image(row))
     }
 
-    /// The name of the note that a node keeps when the caller has uploaded a file: whoever knows only its SHA-256 must
-    /// not get its bytes. None is needed by callers for the whole cluster, nor for files of images that the caller may
-    /// use.
+    /// Returns the name of the receipt that a node stores when the caller uploads a file. Knowing only a file's SHA-256
+    /// must not give access to it. `None` if no receipt is needed: for cluster roles, and for files of images that the
+    /// caller may use.
     pub(in crate::api) fn receipt(&self, file: Digest) -> Option<Digest> {
         let (Some(_), Principal::Credential(caller)) = (self.own(), &self.caller.principal) else {
             return None;
@@ -45,12 +45,12 @@ impl Visible {
             return None;
         }
         let name = Digest::of(&[caller.to_string().as_bytes(), file.as_bytes()]);
-        // It lies among files that are named by their SHA-256. Inverted, it is the SHA-256 of nothing that anybody could
-        // upload.
+        // Receipts are stored among files named by SHA-256. Inverting the bits prevents uploading a file that has this
+        // name.
         Some(Digest::from_bytes(name.as_bytes().map(|byte| !byte)))
     }
 
-    /// An image as the caller may see it: which other projects use it, a project does not learn.
+    /// Converts an image. A project sees only the number of its own VMs that use it.
     pub(in crate::api) fn show_image(&self, row: &Image) -> v1::Image {
         let mut image = convert::image::image(self.state(), row);
         self.redact_image(&mut image);

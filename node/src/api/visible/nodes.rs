@@ -1,4 +1,4 @@
-//! Nodes. Every client knows their names and addresses: it may have to ask another one.
+//! Nodes. Every caller may see their names and addresses, so that clients can fail over.
 
 use std::collections::BTreeSet;
 
@@ -20,7 +20,7 @@ impl Visible {
         self.view.chain()
     }
 
-    /// The protocol that is in force.
+    /// The cluster's current protocol version.
     pub(in crate::api) fn protocol_version(&self) -> u32 {
         self.state().protocol_version
     }
@@ -33,7 +33,7 @@ impl Visible {
         self.state().nodes.values().map(|node| &**node)
     }
 
-    /// The nodes that drive hosts, to ask them what only they know.
+    /// The nodes that drive at least one host.
     pub(in crate::api) fn drivers(&self) -> impl Iterator<Item = &Node> {
         let drivers = self.state().hosts.values().map(|host| host.node);
         let drivers: BTreeSet<NodeId> = drivers.collect();

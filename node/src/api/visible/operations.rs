@@ -1,4 +1,4 @@
-//! Operations. Those of hosts and of the cluster are not for callers of one project.
+//! Operations. Only callers with a cluster role see operations on hosts or on the cluster.
 
 use domain::{id::OperationId, operation::Operation};
 use proto::{convert, v1};
@@ -23,7 +23,7 @@ impl Visible {
         self.sees_row(row) && row.accepted >= self.since()
     }
 
-    /// An operation as the caller may see it. How long the queue is says how busy the cluster is.
+    /// Converts an operation. A project does not see the queue's length, which would reveal the cluster's load.
     pub(in crate::api) fn show_operation(&self, row: &Operation) -> v1::Operation {
         match self.own() {
             None => convert::operation::operation_now(self.state(), row),

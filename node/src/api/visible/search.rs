@@ -1,5 +1,5 @@
-//! What begins as somebody types. Of VMs, locks and operations, of which there may be very many, only a range of an index
-//! is read, for each project one. All other nouns have 10,000 rows at most.
+//! Prefix search by name or id. VMs, volumes, locks and operations can be very many, so only index ranges are read. All
+//! other resources have 10,000 rows at most.
 
 use std::sync::Arc;
 
@@ -26,16 +26,16 @@ use proto::v1::SearchHit;
 
 use super::Visible;
 
-/// What was found so far.
+/// The prefix and the hits so far.
 struct Hits<'q> {
     begin: &'q str,
-    /// Of each kind.
+    /// Most hits for each kind.
     most: usize,
     found: Vec<SearchHit>,
 }
 
 impl Hits<'_> {
-    /// Adds those that begin so: of each its project, its name, its id, and its state.
+    /// Adds the rows whose name or id has the prefix. A row is its project, name, id and state.
     fn add<'a, I: ToString>(
         &mut self,
         kind: &str,
@@ -56,7 +56,7 @@ impl Hits<'_> {
     }
 }
 
-/// The least id that begins so, if one can.
+/// Returns the smallest id with this prefix; `None` if no id can have it.
 fn least<K: TypedUuidKind>(begin: &str) -> Option<TypedUuid<K>> {
     let digits = begin.replace('-', "");
     let is_id = digits.len() <= 32 && digits.bytes().all(|byte| byte.is_ascii_hexdigit());
@@ -64,7 +64,7 @@ fn least<K: TypedUuidKind>(begin: &str) -> Option<TypedUuid<K>> {
 }
 
 impl Visible {
-    /// At most so many of each kind whose name or id begins so, in small letters.
+    /// Returns up to `most` objects of each kind whose name or id has this lower-case prefix.
     pub(in crate::api) fn search(&self, begin: &str, most: usize) -> Vec<SearchHit> {
         let mut hits = Hits { begin, most, found: Vec::new() };
         let state = self.state();
@@ -78,7 +78,7 @@ impl Visible {
         let by_id = least(begin).into_iter().flat_map(|first: VmId| state.vms.range(first..));
         let by_id = by_id.map(|(_, vm)| &**vm);
         let by_id = by_id.take_while(|vm| vm.id.to_string().starts_with(begin));
-        // Those were found by their names already.
+        // Skip VMs that were already found by name.
         let is_new = |vm: &&Vm| !vm.name.as_str().starts_with(begin) && self.sees_row(*vm);
         let vms = named.chain(by_id.filter(is_new));
         hits.add(Vm::KIND, vms.map(|vm| (Some(&vm.project), vm.name.as_str(), vm.id, phase(vm))));
@@ -133,7 +133,7 @@ impl Visible {
         hits.found
     }
 
-    /// What belongs to the cluster.
+    /// Searches the resources that need a cluster role.
     fn search_cluster(&self, hits: &mut Hits<'_>) {
         let state = self.state();
         let hosts = state.hosts_by_name();

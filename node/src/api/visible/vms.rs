@@ -25,14 +25,14 @@ impl Visible {
         found.ok_or_else(|| not_found("VM", text).into())
     }
 
-    /// The projects that a list is of: `-` is all that the caller sees.
+    /// Resolves the projects of a list; `-` means all that the caller may see.
     pub(in crate::api) fn projects_of(&self, text: &str) -> Result<Vec<&Name>, Refused> {
         let one = self.one_or_all(text)?;
         let rows = self.projects().map(|project| &project.name);
         Ok(rows.filter(|name| one.as_ref().is_none_or(|one| one == *name)).collect())
     }
 
-    /// The one project that is named, or that the caller sees; none for all of the cluster.
+    /// Resolves a project name or `-`. `None` means all projects, for a cluster role.
     pub(in crate::api) fn one_or_all(&self, text: &str) -> Result<Option<Name>, Refused> {
         if text == "-" { Ok(self.own().cloned()) } else { self.project(text).map(Some) }
     }
@@ -46,7 +46,7 @@ impl Visible {
         found.filter(|vm| self.sees_row(*vm))
     }
 
-    /// The VMs of a project whose names are `first` or come after it; all without one.
+    /// A project's VMs, ordered by name, starting at `first` if given.
     pub(in crate::api) fn vms_from(
         &self,
         project: &Name,
@@ -56,12 +56,11 @@ impl Visible {
         rows.filter(|vm| self.sees_row(*vm))
     }
 
-    /// What exists of a VM on its host, while it has one.
+    /// The VM's current instance, if it has a host.
     pub(in crate::api) fn instance(&self, vm: &Vm) -> Option<&Instance> {
         self.state().instance_of(vm.id).map(|instance| &**instance)
     }
 
-    /// Whether its guest is on its way to another host.
     pub(in crate::api) fn migrates(&self, vm: &Vm) -> bool {
         self.state().phase(vm) == Phase::Migrating
     }
@@ -91,7 +90,7 @@ impl Visible {
         })
     }
 
-    /// Refuses what the driver of an instance's host cannot do.
+    /// Fails if the driver of the instance's host lacks this capability.
     pub(in crate::api) fn expect(
         &self,
         instance: &Instance,
@@ -101,7 +100,7 @@ impl Visible {
         Ok(host.map_or(Ok(()), |host| host.expect(capability))?)
     }
 
-    /// The node that drives a host, to pass a request on to it.
+    /// The node that drives a host.
     pub(in crate::api) fn driver(&self, host: HostId) -> Option<NodeId> {
         self.state().hosts.get(&host).map(|host| host.node)
     }
@@ -113,7 +112,7 @@ impl Visible {
         vm
     }
 
-    /// What a guest is told at its start may hold secrets, which viewers do not read.
+    /// Redacts the message and, for viewers, the cloud-init data and kernel arguments, which may hold secrets.
     pub(super) fn redact_vm(&self, vm: &mut v1::Vm) {
         self.redact_words(&mut vm.message);
         vm.spec.iter_mut().for_each(|spec| self.redact_spec(spec));

@@ -10,11 +10,11 @@ use tonic::{Request, Response, Status};
 
 use crate::api::{Api, Reply};
 
-/// Bytes of a message.
+/// Payload of one message, bytes.
 const PIECE_BYTES: usize = 256 << 10;
 
-/// Where a backup lies while it is sent: on the disk that is watched, and gone when that is over. What a
-/// crash left goes with the next.
+/// Temporary directory for a backup being sent; removed on drop. It is on the data disk, whose free space is monitored.
+/// The next backup removes what a crash left.
 struct Scratch(PathBuf);
 
 impl Scratch {
@@ -42,7 +42,7 @@ impl Backups for Api {
         let turn = self.backups.clone().try_acquire_owned().map_err(busy)?;
         let view = self.view(None).await?.into_whole()?;
         let data = self.directory.clone();
-        // Its disk may be full: another node is asked then.
+        // The disk may be full; `UNAVAILABLE` makes the client try another node.
         let failed =
             |error: &dyn std::fmt::Display| Status::unavailable(format!("no backup: {error}"));
         let made = tokio::task::spawn_blocking(move || {

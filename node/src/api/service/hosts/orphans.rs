@@ -1,4 +1,4 @@
-//! Disks on a host that belong to no VM there: kept until a person deletes them.
+//! Orphaned disks: disks on a host that belong to no VM there. They are kept until an admin deletes them.
 
 use actors::LocalHost;
 use domain::{State, id::VmId};
@@ -43,7 +43,7 @@ pub(super) async fn delete(
         return Err(errors::status(Code::FailedPrecondition, &message, "ORPHAN_RUNS"));
     }
     match vm.parse::<VmId>() {
-        // Its instance lies as it was.
+        // The instance is still in place under its VM's id, so release it.
         Ok(vm) if id == vm.to_string() => {
             let fence = within(host.driver.observe(vm)).await?.fence;
             within(host.driver.release(vm, fence)).await?;

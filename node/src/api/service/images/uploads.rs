@@ -1,4 +1,4 @@
-//! Files of images that are about to be made. They come in one stream or, from browsers, in pieces with a request for each.
+//! Uploads of files for new images: as one stream or, from browsers, in chunks with one request each.
 
 use std::{
     collections::BTreeMap,
@@ -29,9 +29,9 @@ use crate::api::{
     relay::{NODE_TIMEOUT, is_passed_on, pass_on},
 };
 
-/// Longest wait for the next piece.
+/// Timeout for the next chunk.
 const SILENCE_MAX: Duration = Duration::from_secs(30);
-/// Slowest upload, bytes per second: a slower one would hold a place that others need.
+/// Lowest accepted upload rate, bytes per second. A slower upload would hold its permit too long.
 const RATE_MIN: u64 = 32 << 10;
 /// Largest file, bytes (1 TiB).
 const FILE_BYTES_MAX: u64 = 1 << 40;
@@ -85,20 +85,20 @@ fn expect_size(size_bytes: u64) -> Result<(), Status> {
     (size_bytes <= FILE_BYTES_MAX).then_some(()).ok_or_else(refused)
 }
 
-/// When a file of this size must be here that begins to come now.
+/// Returns the deadline for an upload of this size that starts now.
 fn latest(size_bytes: u64) -> Instant {
     Instant::now() + SILENCE_MAX + Duration::from_secs(size_bytes / RATE_MIN)
 }
 
-/// Files that come in pieces, by who sends them and what they are called there.
+/// Chunked uploads in progress, by caller and upload name.
 pub(crate) type Pieces = Arc<Mutex<BTreeMap<(Principal, String), mpsc::Sender<Piece>>>>;
 
-/// A part of a file.
+/// One chunk of a file.
 pub(crate) struct Piece {
-    /// Where it begins.
+    /// Position in the file, bytes.
     offset: u64,
     data: Vec<u8>,
-    /// Takes what the file is, once it is whole.
+    /// Receives the result, which has the file's digest after the last chunk.
     told: oneshot::Sender<Result<Option<Digest>, Status>>,
 }
 
@@ -146,7 +146,7 @@ impl Api {
         }))
     }
 
-    /// Makes ready for the pieces of a file. What came of it before is dropped.
+    /// Starts a chunked upload, discarding an earlier one with the same key.
     async fn begin(
         &self,
         caller: &auth::Caller,
@@ -175,15 +175,14 @@ impl Api {
     }
 }
 
-/// Writes pieces in their order until the file is whole, one of them cannot be written, or nothing comes for too long: then
-/// nothing is left of it.
+/// Writes chunks in order until the file is complete. A write error or a timeout discards the partial file.
 async fn join(mut incoming: Incoming, size_bytes: u64, mut pieces: mpsc::Receiver<Piece>) {
     let late = latest(size_bytes);
     while let Ok(Some(Piece { offset, data, told })) =
         timeout_at(late.min(Instant::now() + SILENCE_MAX), pieces.recv()).await
     {
         let written = size_bytes - incoming.left();
-        // Its answer was lost, so it comes again.
+        // A retry of the last chunk, whose response was lost.
         let is_known = offset.checked_add(data.len() as u64) == Some(written);
         let taken = if !is_known && offset != written {
             let message = format!("{written} bytes have come; go on there");
@@ -198,7 +197,7 @@ async fn join(mut incoming: Incoming, size_bytes: u64, mut pieces: mpsc::Receive
             let _ = told.send(incoming.finish().await.map(Some).map_err(refused));
             return;
         }
-        // Whoever has left may come again.
+        // The client may have disconnected; it can retry.
         let _ = told.send(taken);
     }
 }
@@ -233,9 +232,9 @@ mod tests {
 
     use super::*;
 
-    /// Pieces as they come, each with where it begins, and how the last of them is answered; then how many files are there.
+    /// Each row has the chunks with their offsets, the last response, and the number of files left.
     #[tokio::test(start_paused = true)]
-    async fn pieces_make_a_file_or_leave_nothing() {
+    async fn chunks_complete_a_file_or_leave_nothing() {
         let whole = Digest::sha256(b"abcdef").to_string();
         let whole = whole.as_str();
         for (pieces, expected, files) in [
@@ -262,7 +261,7 @@ mod tests {
                 };
             }
             assert_eq!(last, expected);
-            // Who sends has not left, and says nothing more.
+            // The client stays connected but sends nothing more.
             joined.await.unwrap();
             drop(sender);
             assert_eq!(std::fs::read_dir(directory.path()).unwrap().count(), files, "{expected}");

@@ -1,4 +1,4 @@
-//! Credentials are tried before the cluster keeps them: what is wrong with them is said at once, by the cloud itself.
+//! Verifies credentials with the cloud before the cluster stores them, so that the caller sees problems at once.
 
 use std::{collections::BTreeSet, time::Duration};
 
@@ -15,26 +15,26 @@ use tonic::{Code, Status};
 
 use crate::api::errors;
 
-/// How long a cloud may take to say whose the credentials are. A caller waits for it.
+/// Timeout for a request to the cloud, during which the API's caller waits.
 const PATIENCE: Duration = Duration::from_secs(15);
 
-/// Where and with what an account is opened.
+/// The parameters for opening a cloud account.
 pub(super) struct Access<'a> {
     pub(super) kind: Kind,
-    /// Who asks: a cluster does not rent from itself.
+    /// This cluster, which must not rent from itself.
     pub(super) cluster: ClusterId,
-    /// The file as the vendor hands it out.
+    /// The credentials file, in the vendor's format.
     pub(super) file: &'a [u8],
     pub(super) profile: &'a str,
     /// Empty for the one that the file names, or the vendor's own.
     pub(super) endpoint: &'a str,
-    /// None for the one that the file names.
+    /// Empty for the region that the file names.
     pub(super) regions: BTreeSet<String>,
 }
 
-/// An account that has let us in.
+/// An account whose credentials were accepted.
 pub(super) struct Account {
-    /// As the cloud names it.
+    /// The cloud's id for the account.
     pub(super) id: String,
     pub(super) endpoint: String,
     pub(super) credentials: Credentials,
@@ -43,7 +43,7 @@ pub(super) struct Account {
 }
 
 impl Access<'_> {
-    /// Asks each region whose the credentials are, and which zones it has.
+    /// Fetches the account's id and zones from each region.
     pub(super) async fn open(self) -> Result<Account, Status> {
         let credentials = cloud::read(self.kind, self.file, self.profile)
             .map_err(|problem| errors::rejected(invalid("credentials", problem)))?;
@@ -89,7 +89,7 @@ async fn ask(
     answer.map_err(|error| refusal(kind, region, &error))
 }
 
-/// How many machines a cluster still has in these regions; nothing if the cloud does not say.
+/// Counts a cluster's remaining machines in these regions. `None` if the cloud fails or does not respond.
 pub(super) async fn rented_by(
     cluster: ClusterId,
     kind: Kind,
@@ -115,7 +115,7 @@ async fn machines(
     cloud::open(kind, credentials, endpoint, region)?.machines().await
 }
 
-/// What the cloud has said, and what to do about it.
+/// Converts a cloud's error to a status, with advice.
 fn refusal(kind: Kind, region: &str, error: &DriverError) -> Status {
     let (kind, why) = (kind.as_str(), &error.message);
     match error.kind {
@@ -124,7 +124,7 @@ fn refusal(kind: Kind, region: &str, error: &DriverError) -> Status {
             errors::rejected(invalid("credentials", message))
         }
         ErrorKind::Permanent | ErrorKind::NotFound | ErrorKind::Conflict => {
-            // Where one field is to blame, the driver names it.
+            // If one field is at fault, the driver's message names it.
             let message = format!("{kind} cannot be used in region {region}: {why}");
             errors::rejected(Rejected::new(Reason::Invalid, message))
         }
@@ -140,7 +140,7 @@ fn refusal(kind: Kind, region: &str, error: &DriverError) -> Status {
                 "the credentials could not be tried at {kind} in region {region}: {why}; check the endpoint and whether \
                  this node can connect to it"
             );
-            // Another node would not be luckier: the caller is told at once.
+            // Not `UNAVAILABLE`: a retry on another node would fail too.
             errors::status(Code::FailedPrecondition, &message, "PROVIDER_UNREACHABLE")
         }
     }

@@ -1,4 +1,4 @@
-//! Disks of images, on their way to a cloud that takes files.
+//! Uploads an image's disk to a cloud that accepts files.
 
 use cloud::Content;
 use domain::{
@@ -11,14 +11,15 @@ use tokio::io::{AsyncWriteExt, DuplexStream};
 
 use crate::{api::Api, clouds, sealing::Sealer};
 
-/// What comes from another node before the cloud has taken it, bytes.
+/// Buffer between the node that holds the disk and the upload, bytes.
 const AHEAD_BYTES: usize = 1 << 20;
 
 impl Api {
-    /// Has the disk of an image in a region, and tells what it is called there.
+    /// Uploads an image's disk to a region, and returns its name there.
     ///
     /// # Errors
-    /// Why it is not there, and what to do.
+    /// If the provider is on hold or accepts no files, the disk is unavailable, or the upload fails. The error is a
+    /// message for the user.
     pub(super) async fn upload(
         &self,
         state: &State,
@@ -48,7 +49,7 @@ impl Api {
         uploaded.map_err(|error| format!("provider {name}: {}", error.message))
     }
 
-    /// The bytes of a disk: from this node's copy, or from another's as they are read.
+    /// Opens a disk for reading: this node's copy, or a stream from another node.
     async fn content(&self, image: &Image, disk: &File) -> Result<Content, String> {
         if let Some(path) = self.images.path(disk.sha256) {
             let file = tokio::fs::File::open(path).await;
@@ -66,10 +67,10 @@ impl Api {
     }
 }
 
-/// Writes a file as it comes from another node. If it ends early, so does the upload, and the cloud keeps nothing of it.
+/// Copies a file from another node into the upload. If it ends early, so does the upload, and the cloud discards it.
 async fn pass_on(mut pieces: Fetch, mut to: DuplexStream) {
     while let Ok(Some(piece)) = pieces.next().await {
-        // Nobody reads any more: the upload has ended.
+        // The upload has ended.
         if to.write_all(&piece).await.is_err() {
             return;
         }

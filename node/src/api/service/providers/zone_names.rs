@@ -1,4 +1,4 @@
-//! The names that zones of providers have as hosts: `aws-eu-central-1a`.
+//! Host names for the zones of providers, such as `aws-eu-central-1a`.
 
 use std::collections::BTreeSet;
 
@@ -9,7 +9,7 @@ use crate::api::change::mint;
 /// Longest name.
 const BYTES_MAX: usize = 63;
 
-/// The hosts that the zones of a new provider become.
+/// Returns a host for each zone of a new provider.
 pub(super) fn hosts(state: &State, provider: &Name, zones: &[(String, String)]) -> Vec<NewZone> {
     let mut taken = BTreeSet::new();
     let zones = zones.iter().map(|(region, zone)| {
@@ -21,7 +21,8 @@ pub(super) fn hosts(state: &State, provider: &Name, zones: &[(String, String)]) 
     zones.collect()
 }
 
-/// The provider, the region where the zone's own name does not begin with it, and the zone; a number if that is taken.
+/// Returns `PROVIDER-REGION-ZONE`, without the region if the zone's name starts with it. Appends a number if the name
+/// is taken.
 fn name(provider: &Name, region: &str, zone: &str, is_free: impl Fn(&Name) -> bool) -> Name {
     let region = if zone.starts_with(region) { "" } else { region };
     let whole = format!("{provider}-{region}-{zone}").to_lowercase();
@@ -32,7 +33,7 @@ fn name(provider: &Name, region: &str, zone: &str, is_free: impl Fn(&Name) -> bo
         let begin = &words[..words.len().min(BYTES_MAX - end.len())];
         Name::new(&format!("{}{end}", begin.trim_end_matches('-'))).ok()
     };
-    // One more than there can be hosts.
+    // More candidates than there can be hosts, so one is free.
     let mut free = (1..=limit::HOSTS_MAX + 1).filter_map(numbered).filter(is_free);
     free.next().unwrap_or_else(|| provider.clone())
 }
@@ -42,7 +43,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn zones_get_names_that_hosts_can_have() {
+    fn zones_get_valid_unique_host_names() {
         let long = "x".repeat(80);
         let table: [(&str, &str, &str, &str); 7] = [
             ("aws", "eu-central-1", "eu-central-1a", "aws-eu-central-1a"),

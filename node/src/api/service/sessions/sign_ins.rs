@@ -1,4 +1,4 @@
-//! Sign-in at an identity provider. Each step may reach another node, so whoever signs in carries what the next one needs,
+//! Sign-in at an identity provider. Each step may reach another node, so the client carries the state between steps,
 //! encrypted.
 
 use cloud::check_endpoint;
@@ -20,11 +20,11 @@ use crate::{
     sign_in::{Client, Confirmed, Device, Problem, Proof},
 };
 
-/// What is carried is good for one way of signing in.
+/// Encryption contexts, which bind the state to one sign-in flow.
 const BROWSER: &str = "browser";
 const DEVICE: &str = "device";
 
-/// What a browser carries in a cookie while it is at the provider.
+/// State of the browser flow, kept in a cookie while the browser is at the provider.
 #[derive(Serialize, Deserialize)]
 struct PendingSignIn {
     issuer: Name,
@@ -34,7 +34,7 @@ struct PendingSignIn {
     until_ms: u64,
 }
 
-/// What a command carries while a person confirms its code.
+/// State of the device flow, kept by the CLI while the user confirms the code.
 #[derive(Serialize, Deserialize)]
 struct Waiting {
     issuer: Name,
@@ -53,7 +53,7 @@ fn refused(problem: Problem) -> Status {
     }
 }
 
-/// An empty name is none.
+/// An empty text gives `None`.
 fn read_project(text: &str) -> Result<Option<Name>, Status> {
     let name = (!text.is_empty()).then(|| convert::name("project", text));
     name.transpose().map_err(errors::rejected)
@@ -64,7 +64,7 @@ fn expired() -> Status {
 }
 
 impl Api {
-    /// Sends a browser to an issuer: the address there, and what goes into its cookie.
+    /// Starts the browser flow. Returns the issuer's authorization URL and the cookie's value.
     pub(super) async fn send_away(
         &self,
         message: v1::BeginSignInRequest,
@@ -89,7 +89,7 @@ impl Api {
         Ok((url, self.lend(&away, BROWSER)?))
     }
 
-    /// Signs in a browser that comes back.
+    /// Completes the browser flow and opens a session.
     pub(super) async fn take_back(
         &self,
         headers: &HeaderMap,
@@ -107,7 +107,7 @@ impl Api {
         self.gate.open_session(&caller).await
     }
 
-    /// Has an issuer make a code that a person can confirm.
+    /// Starts the device flow: requests a code for the user to confirm.
     pub(super) async fn make_code(
         &self,
         message: v1::BeginDeviceSignInRequest,
@@ -135,7 +135,7 @@ impl Api {
         })
     }
 
-    /// Signs a command in, if somebody has confirmed its code.
+    /// Polls the device flow, and creates a credential once the user has confirmed the code.
     pub(super) async fn look_at_code(
         &self,
         ticket: &str,
@@ -161,7 +161,7 @@ impl Api {
         }
     }
 
-    /// The cluster, as an issuer knows it.
+    /// Returns the cluster's OAuth client at an issuer, with its secret decrypted.
     fn client<'a>(&self, view: &View, issuer: &'a Issuer) -> Result<Client<'a>, Status> {
         let locked = |why| errors::rejected(Rejected::new(Reason::SecretsLocked, why));
         let Some(secret) = &issuer.client_secret else {

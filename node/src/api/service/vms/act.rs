@@ -23,7 +23,7 @@ use crate::api::{
 impl Api {
     pub(super) async fn act_on_many(&self, request: Request<v1::ActOnVmsRequest>) -> Reply {
         let action = read_action(&request.get_ref().action).map_err(errors::rejected)?;
-        // This node may be behind, and whether VMs pass is not looked at again.
+        // Select from the newest state: the state machine does not check the filter again.
         let newest = self.view(None).await?;
         self.change(request, |message, _, operation| {
             let project = newest.one_or_all(&message.project)?;
@@ -44,7 +44,7 @@ fn read_action(text: &str) -> Result<Action, Rejected> {
     })
 }
 
-/// The VMs that are named, or those that pass.
+/// Returns the named VMs, or those that match the filter and query.
 fn chosen<'a>(seen: &'a Visible, message: &v1::ActOnVmsRequest) -> Result<Vec<&'a Vm>, Rejected> {
     let all = message.filter.is_empty() && message.query.is_empty();
     if all == message.vms.is_empty() {

@@ -1,4 +1,4 @@
-//! VMs that were on a host, or at a provider, before the cluster knew them.
+//! Adoption of foreign VMs: those on a host or at a provider that the cluster did not create.
 
 use actors::LocalHost;
 use domain::{
@@ -57,7 +57,7 @@ impl Api {
 
     async fn adopt_here(&self, local: &LocalHost, request: Request<v1::AdoptVmRequest>) -> Reply {
         let message = request.get_ref();
-        // Whoever asks again finds no such domain any more.
+        // A retry would no longer find the domain among the foreign ones.
         if let Some(outcome) = self.answered_before(message).await? {
             return Ok(outcome);
         }
@@ -91,7 +91,7 @@ impl Api {
                 return view.try_out(None, adopt).map(answer).map_err(errors::rejected);
             }
             match self.gate.propose(None, image).await {
-                // Somebody else was faster.
+                // A concurrent request has created it.
                 Err(refused) if refused.code() == Code::AlreadyExists => {}
                 made => drop(made?),
             }
@@ -100,7 +100,7 @@ impl Api {
     }
 }
 
-/// What a domain that is not ours would be as a VM.
+/// Asks the driver for the spec that a foreign domain would have as a VM.
 async fn look(local: &LocalHost, domain: &str) -> Result<Adoptable, Status> {
     let looked = async {
         match local.driver.adoptable(domain).await {
@@ -112,7 +112,7 @@ async fn look(local: &LocalHost, domain: &str) -> Result<Adoptable, Status> {
     found.ok_or_else(|| errors::rejected(not_found("domain that can be adopted,", domain)))
 }
 
-/// Adds what a machine of a provider costs. That is the most that the VM may cost, until somebody changes it.
+/// Sets a rented machine's price limit to its current price.
 fn price(state: &State, host: &Host, mut found: Adoptable) -> Adoptable {
     let Some(rent) = &mut found.spec.rent else { return found };
     let machine = rent.machine.as_deref().unwrap_or_default();
@@ -125,7 +125,7 @@ fn price(state: &State, host: &Host, mut found: Adoptable) -> Adoptable {
     found
 }
 
-/// Refuses what cannot be adopted as it is, and what would lose something without a word.
+/// Refuses a VM that cannot be adopted, or that would lose features without the caller's consent.
 fn expect_whole(found: &Adoptable, accepts_losses: bool) -> Result<(), Rejected> {
     let name = &found.name;
     if !found.obstacles.is_empty() {
@@ -142,7 +142,7 @@ fn expect_whole(found: &Adoptable, accepts_losses: bool) -> Result<(), Rejected>
     Rejected::unless_empty(vec![Violation::new("accept_losses", message)])
 }
 
-/// The image of all that were adopted. Their disks were there before them.
+/// Returns the command that creates the placeholder image of adopted VMs, which already have their disks.
 fn image(name: Name) -> Command {
     Command::Image(ImageCommand::Create {
         image: mint(),

@@ -1,4 +1,4 @@
-//! Guests' serial consoles and screens: what they wrote and show, and lines to them.
+//! Guests' serial consoles and screens: logs, screenshots and connections.
 
 use std::time::Duration;
 
@@ -18,7 +18,7 @@ use crate::api::{
 
 const BYTES_DEFAULT: u32 = 64 << 10;
 const BYTES_MAX: u32 = 1 << 20;
-/// How long the first message is waited for.
+/// Timeout for the stream's first message.
 const FIRST_TIMEOUT: Duration = Duration::from_secs(10);
 
 impl Api {
@@ -64,13 +64,13 @@ impl Api {
         }
     }
 
-    /// Opens a line to the guest that the first message names.
+    /// Connects to the guest that the first message names.
     async fn attach(&self, port: Port, request: Request<Typed>) -> Reply<Shown> {
         let (metadata, _, mut typed) = request.into_parts();
         let none = || Status::invalid_argument("no VM was named");
         let first = tokio::time::timeout(FIRST_TIMEOUT, typed.message()).await;
         let first = first.map_err(|_| Status::deadline_exceeded("no VM was named"))??;
-        // A message that cannot be read ends what is typed.
+        // An unreadable message ends the input.
         let typed = typed.scan((), |(), message| std::future::ready(message.ok()));
         let shown = self.line(port, first.ok_or_else(none)?, typed, &metadata).await?;
         Ok(Response::new(shown))

@@ -1,4 +1,4 @@
-//! Lists of VMs: by page, by words, and counted.
+//! Lists of VMs, with pagination, text search and counts.
 
 use std::{cmp::Ordering, collections::BTreeMap};
 
@@ -24,7 +24,7 @@ impl Api {
         if !message.counts {
             return list(&view, message);
         }
-        // Each VM is looked at, and there may be very many.
+        // Counting visits every VM, which may take long.
         let counted = tokio::task::spawn_blocking(move || list(&view, message));
         counted.await.map_err(|_| Status::internal("the list broke off"))?
     }
@@ -52,13 +52,13 @@ fn list(view: &Visible, message: v1::ListVmsRequest) -> Result<v1::ListVmsRespon
         })
     };
     let filter = message.page.as_ref().map(|page| page.filter.clone()).unwrap_or_default();
-    // Without a query the same as before there were any: pages may come from nodes of two releases.
+    // Without a query the scope is trimmed to that of older releases, so that their page tokens stay valid.
     let scope = format!("{} {}", message.project, message.query);
     let (vms, next_page_token) = page_after(message.page, MESSAGE, scope.trim_end(), rows)?;
     let counts = message.counts.then(|| {
         let filter = Filter::parse(&filter, MESSAGE).map_err(errors::rejected)?;
         let all = projects.iter().copied().flat_map(|project| from(project, None));
-        // A VM as the API shows it is costly to make.
+        // Converting a VM is expensive; do it only for a filter.
         let passes = |vm: &&Vm| filter.is_empty() || filter.passes(&view.show_vm(vm));
         Ok::<_, Status>(count(view, all.filter(passes)))
     });

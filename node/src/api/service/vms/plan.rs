@@ -1,5 +1,5 @@
-//! What would come of VMs being made or changed: the law decides it on a copy of the state, and the planner
-//! places what came of it. Nothing is proposed.
+//! Dry run of creating or updating VMs. The commands are applied to a copy of the state, and the planner places the
+//! result. Nothing is proposed.
 
 use std::collections::BTreeMap;
 
@@ -20,14 +20,14 @@ use crate::api::{Api, change::mint, errors, filter::camel, visible::Visible};
 /// Most VMs in one plan.
 const VMS_MAX: usize = 1_000;
 
-/// Bytes of a value that is shown: user data are long.
+/// Longest value shown, bytes. User data can be long.
 const VALUE_BYTES_MAX: usize = 200;
 
-/// A view that is changed for nobody else, and what was decided on it.
+/// A private copy of the state, and the results so far.
 struct Plan {
     seen: Visible,
     rows: Vec<v1::PlannedVm>,
-    /// The rows by VM.
+    /// Each VM's index in `rows`.
     places: BTreeMap<VmId, usize>,
 }
 
@@ -134,7 +134,8 @@ impl Plan {
         self.seen.try_out(None, Command::Vm(command)).map(drop)
     }
 
-    /// Where each is, or would be. The latter, and why there is none, is for who sees the hosts.
+    /// Fills in each VM's current or planned host. Only callers with a cluster role see planned hosts and why a VM is
+    /// unplaceable.
     fn place(&mut self) {
         let state = self.seen.whole().ok();
         let placement = state.map(|state| planner::place::place(state, usize::MAX));

@@ -1,4 +1,4 @@
-//! A VM that somebody wants: a bad name hides nothing of what is wrong with its spec.
+//! Validates a requested VM, reporting the problems of its name and its spec together.
 
 use domain::{
     envelope::Command,
@@ -12,7 +12,7 @@ use proto::{convert, v1};
 use crate::api::{change::mint, visible::Visible};
 
 impl Visible {
-    /// Reads the name and the spec of a VM that is to be in `project`.
+    /// Reads the name and spec of a VM for `project`.
     pub(in crate::api) fn read_wanted(
         &self,
         project: &Name,
@@ -23,7 +23,7 @@ impl Visible {
             Ok(name) => return Ok((name, convert::vm::read_spec(spec)?)),
             Err(wrong) => wrong,
         };
-        // What the law says of the spec it says of a VM that is called by its id.
+        // Validate the spec with a dry run, using the id as a valid name.
         let spec = convert::vm::read_spec(spec).and_then(|spec| {
             let id: VmId = mint();
             let (project, name) = (project.clone(), convert::name("name", &id.to_string())?);

@@ -1,4 +1,4 @@
-//! Which events a list is to have.
+//! The filter for lists of events.
 
 use std::collections::BTreeSet;
 
@@ -23,12 +23,12 @@ use proto::{
 
 use crate::api::visible::Visible;
 
-/// The kinds that a change may have. A change of an instance is one of its VM.
+/// The kinds that callers can filter by. Changes to instances count as changes to their VM.
 fn known_kinds() -> impl Iterator<Item = &'static str> {
     KINDS.iter().copied().filter(|kind| *kind != Instance::KIND)
 }
 
-/// What a caller asked for, and may see. Everything that is not said admits all.
+/// A caller's filter, combined with its rights. An empty field matches everything.
 pub(super) struct Wanted<'a> {
     seen: &'a Visible,
     since_wall_ms: u64,
@@ -66,7 +66,7 @@ impl<'a> Wanted<'a> {
         })
     }
 
-    /// The newest `limit` of the events in which something is wanted, oldest first.
+    /// Returns the newest `limit` events with a matching change, oldest first.
     pub(super) fn newest<'e>(
         &self,
         events: impl Iterator<Item = &'e Event>,
@@ -76,7 +76,7 @@ impl<'a> Wanted<'a> {
         let events = events.filter(|event| event.wall_ms >= self.since_wall_ms);
         let mut events: Vec<&'e Event> = events.collect();
         if !self.admits_all() {
-            // Only who asks for a name has to know those of deleted objects.
+            // Names of deleted objects are needed only to filter by name.
             let asked = if self.name.is_empty() { &events[..0] } else { &events[..] };
             let names = Names::of(self.seen.state(), asked.iter().copied());
             let is_wanted = |event: &&Event| {
@@ -96,7 +96,7 @@ impl<'a> Wanted<'a> {
     }
 
     pub(super) fn admits(&self, names: &Names, event: &Event, change: &Change) -> bool {
-        // Nobody is told of an instance that is gone: its VM has changed.
+        // An instance's deletion is not shown; its VM's change is.
         if matches!(change, Change::Instance(Row::Delete(_))) {
             return false;
         }
@@ -109,7 +109,7 @@ impl<'a> Wanted<'a> {
     }
 }
 
-/// The kind of a change; of an operation also that of its object.
+/// Returns a change's kind and, for an operation, also the kind of its subject.
 fn kinds(change: &Change) -> [&'static str; 2] {
     if let Change::Operation(Row::Put(row)) = change {
         let of = match row.subject {
@@ -125,7 +125,8 @@ fn kinds(change: &Change) -> [&'static str; 2] {
 }
 
 impl Visible {
-    /// What changes call whom `by` means, to watch them by. Somebody may get that name later.
+    /// Returns the author names that a watch for `by` matches. `by` itself is included, in case a credential gets that
+    /// name later.
     pub(in crate::api) fn names_of(&self, by: &str) -> BTreeSet<String> {
         let known = authors(self, by).into_iter();
         let known = known.map(|author| named_author(self.state(), &author));
@@ -133,7 +134,7 @@ impl Visible {
     }
 }
 
-/// Everybody who is called so and whom the caller may know: names of credentials may be given again.
+/// Returns all principals with this name or id that the caller may see. Credential names can be reused.
 fn authors(seen: &Visible, by: &str) -> BTreeSet<Principal> {
     let state = seen.state();
     let credentials = state.credentials.keys().map(|id| Principal::Credential(*id));
@@ -141,7 +142,7 @@ fn authors(seen: &Visible, by: &str) -> BTreeSet<Principal> {
     let others = [Principal::Joiner, Principal::Founder];
     let all = credentials.chain(nodes).chain(others);
     let called = all.filter(|principal| named_author(state, principal) == by);
-    // Those that are gone have nothing but their id.
+    // Deleted principals can be named only by id.
     let node = by.strip_prefix("node ").and_then(|id| id.parse().ok()).map(Principal::Node);
     let called = called.chain(by.parse().ok().map(Principal::Credential)).chain(node);
     let is_known = |principal: &Principal| match principal {
