@@ -1,4 +1,4 @@
-//! Packs the dashboard, `web/dist`, into the program. Its files are committed as they are served, so no build needs Node.js.
+//! Embeds the dashboard, `web/dist`, in the program. The built files are committed, so this build needs no Node.js.
 
 use std::{
     env,

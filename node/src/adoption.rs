@@ -1,6 +1,5 @@
-//! Disks on this machine that are not those of the host whose configuration names them: of another cluster, or of
-//! a host that was renamed or whose machine was replaced. A person says what becomes of them, while the node does
-//! not run.
+//! Adopts or removes disks on this machine that do not belong to the configured host: they are from another cluster, or
+//! from a host that was renamed or whose machine was replaced. An admin does this while the node is stopped.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -25,28 +24,28 @@ use crate::{
     founding, hosts,
 };
 
-/// How long a host's driver may take until it answers.
+/// Timeout for the driver's first response.
 const PATIENCE: Duration = Duration::from_secs(30);
 
-/// What lies on one host of this machine.
+/// The instances on one host of this machine, and the owner of their disks.
 pub struct Holdings {
     _held: Option<File>,
     data: PathBuf,
-    /// The names that the configuration has for hosts.
+    /// Names of all hosts in the configuration.
     configured: Vec<String>,
     host: Arc<LocalHost>,
     ours: Owner,
     owned: Ownership,
     instances: Vec<Observation>,
-    /// VMs that the driver could not look at, and why.
+    /// VMs that the driver could not observe, with the error.
     unseen: BTreeMap<VmId, DriverError>,
 }
 
 impl Holdings {
-    /// Asks the host's driver, which is started if it does not run.
+    /// Reads the inventory from the host's driver, starting the driver if needed.
     ///
     /// # Errors
-    /// When the node runs or is not set up, there is no such host, or its driver does not answer.
+    /// If the node is running or not set up, the host does not exist, or its driver does not respond.
     pub async fn find(config: &Config, name: &str) -> Result<Holdings> {
         let data = &config.node.data_directory;
         let section = config.host.iter().find(|host| host.name.get_ref() == name);
@@ -81,7 +80,7 @@ impl Holdings {
         })
     }
 
-    /// How many VMs there are, and how many of them run, for people.
+    /// Describes for users how many VMs exist and how many run.
     #[must_use]
     pub fn count(&self) -> String {
         let runs =
@@ -90,11 +89,11 @@ impl Holdings {
         format!("{} VMs, of which {running} run", self.instances.len())
     }
 
-    /// Makes the disks this host's: it becomes the host that they are of, if that is one of this cluster. `id` says
-    /// which one where nothing else does, or `new` for none. The answer is what it has become, for people.
+    /// Assigns the disks to this host. If they belong to a host of this cluster, this host takes that host's id. For
+    /// unmarked disks, `id` is that id, or `new` for none. Returns a message for the user.
     ///
     /// # Errors
-    /// When nobody knows whose they are, or another host here is the one.
+    /// If the owner is unknown, or is another host in this configuration.
     pub async fn adopt(&self, id: Option<&str>) -> Result<String> {
         let name = &self.host.name;
         let (before, is_marked) = match (self.owned, id) {
@@ -138,7 +137,7 @@ impl Holdings {
         })
     }
 
-    /// Gives this host the identity that another one had.
+    /// Gives this host the id of an earlier host.
     fn become_host(&self, id: HostId) -> Result<()> {
         let directory = self.data.join("hosts");
         for entry in std::fs::read_dir(&directory)? {
@@ -158,10 +157,10 @@ impl Holdings {
         keep(&self.data, &self.host.name, id)
     }
 
-    /// Ends all guests and removes all disks, those that were set aside too.
+    /// Stops all guests and removes all disks, orphaned ones too.
     ///
     /// # Errors
-    /// When the driver cannot look at one of the VMs, before anything is removed; when something cannot be removed.
+    /// If the driver cannot observe one of the VMs, in which case nothing is removed, or if a removal fails.
     pub async fn empty(&self) -> Result<()> {
         if let Some((vm, why)) = self.unseen.first_key_value() {
             let (name, count) = (&self.host.name, self.unseen.len());
@@ -181,14 +180,14 @@ impl Holdings {
         Ok(driver.own(&self.ours).await?)
     }
 
-    /// Whether the disks are those of this host.
+    /// Whether the disks belong to this host.
     #[must_use]
     pub fn is_ours(&self) -> bool {
         self.owned == Ownership::Marked(self.ours)
     }
 }
 
-/// Keeps who a host is.
+/// Stores a host's id in the data directory.
 pub(crate) fn keep(data: &Path, name: &Name, id: HostId) -> Result<()> {
     files::write(&data.join("hosts").join(name.as_str()), &format!("{id}\n"))
 }

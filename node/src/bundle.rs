@@ -1,6 +1,5 @@
-//! What somebody who helps wants to see, in one file: what the doctor finds, the configuration, what the cluster says
-//! of itself, metrics, the journal. Secrets are taken out before anything is written, and the file names what is in
-//! it: it is looked through before it is sent.
+//! The support bundle: one archive with the doctor's findings, the configuration, the cluster's state, metrics and the
+//! journal. Secrets are removed before anything is written. The admin should review it before sending it.
 
 mod redact;
 
@@ -19,9 +18,9 @@ use v1::{
 use crate::config::problems;
 use redact::redacted;
 
-/// Events that are taken along, the newest.
+/// Number of newest events to include.
 const EVENTS: u32 = 1_000;
-/// VMs, operations, hosts and images that are taken along, of each.
+/// Most VMs, operations, hosts and images to include, of each.
 const ROWS: u32 = 1_000;
 /// Lines of the journal.
 const LINES: &str = "20000";
@@ -32,7 +31,7 @@ const ZSTD_LEVEL: i32 = 9;
 pub struct Part {
     /// Its name in the bundle.
     pub name: String,
-    /// What is in it, without secrets.
+    /// Its content, with secrets redacted.
     pub text: String,
 }
 
@@ -49,7 +48,7 @@ impl Part {
     }
 }
 
-/// Gathers what can be had. What cannot says why, in its place.
+/// Collects all parts. A part that cannot be collected contains the error instead.
 pub async fn gather(file: &Path, common: &Common) -> Vec<Part> {
     let client = common.client().map_err(|error| format!("{error:#}"));
     let findings: Vec<Finding> = crate::doctor::examine(file, client.clone()).await;
@@ -82,8 +81,8 @@ fn unread(file: &Path, why: &dyn std::fmt::Display) -> String {
     format!("# {}: {why}\n", file.display())
 }
 
-/// The configuration as it is understood: comments are not, and values go by the names of their fields. Of one that
-/// is not only the reason is told: nobody knows where in it a secret stands.
+/// Returns the parsed configuration, without comments and with secret fields redacted. If it does not parse, returns
+/// only the error, since secrets cannot be located then.
 fn config(file: &Path) -> String {
     let text = match cli::read_text(file) {
         Ok(text) => text,
@@ -96,7 +95,7 @@ fn config(file: &Path) -> String {
     }
 }
 
-/// What the machine is.
+/// Returns the kernel and OS versions, memory, load, mounts and limits.
 fn machine() -> String {
     let files = [
         "/proc/version",
@@ -109,7 +108,7 @@ fn machine() -> String {
     files.map(|file| format!("## {file}\n{}\n", read(Path::new(file)))).concat()
 }
 
-/// What systemd has of the node and the guards, newest last.
+/// Returns the journal of the node and the guards, newest last.
 async fn journal() -> String {
     /// A journal on a broken disk answers late, or never.
     const PATIENCE: Duration = Duration::from_secs(30);
@@ -142,7 +141,7 @@ macro_rules! ask {
     }};
 }
 
-/// What the cluster says of itself.
+/// Fetches the cluster's status and resources through the API.
 async fn cluster(client: &Client) -> Vec<Part> {
     let page = || Some(v1::Page { page_size: ROWS, ..Default::default() });
     let events = v1::ListEventsRequest { limit: EVENTS, ..Default::default() };
@@ -167,7 +166,7 @@ async fn cluster(client: &Client) -> Vec<Part> {
 /// Writes a bundle.
 ///
 /// # Errors
-/// When the file is there already or cannot be written.
+/// If the file exists or cannot be written.
 pub fn write(parts: &[Part], out: &Path) -> Result<()> {
     let place = || format!("cannot write {}", out.display());
     let file = OpenOptions::new().write(true).create_new(true).mode(0o600).open(out);

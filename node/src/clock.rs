@@ -1,4 +1,4 @@
-//! The wall clock: for people, certificates and expiry of credentials, never for leases.
+//! The wall clock: for timestamps, certificates and expiry of credentials, never for leases.
 
 use std::time::{SystemTime, UNIX_EPOCH};
 

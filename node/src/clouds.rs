@@ -37,16 +37,16 @@ pub(crate) fn open(
     cloud.map_err(|error| error.to_string())
 }
 
-/// See the module.
+/// Creates the drivers of zones, and caches their regions.
 pub(crate) struct Clouds {
     sealer: Sealer,
     cluster: ClusterId,
-    /// The zones of a region have one listing and one limit of calls.
+    /// The zones of a region share one machine listing and one rate limit.
     regions: Mutex<BTreeMap<(ProviderId, String), Opened>>,
 }
 
 struct Opened {
-    /// What it was opened with.
+    /// The region is reopened when these change.
     credentials: Sealed,
     region: Arc<RentedRegion>,
 }

@@ -1,4 +1,4 @@
-//! The commands of `novacron`: which there are, and who does each.
+//! Definition and dispatch of the `novacron` commands.
 
 mod dashboard;
 mod dev;
@@ -106,16 +106,16 @@ struct ConfigFile {
 }
 
 impl ConfigFile {
-    /// The file that was named, or the one that lies where it is looked for.
+    /// Returns the given path, or searches the default locations.
     fn find(&self) -> Result<PathBuf> {
         Ok(self.config.clone().map_or_else(location::find, Ok)?)
     }
 }
 
-/// Does what was asked for.
+/// Runs the command.
 ///
 /// # Errors
-/// What went wrong.
+/// If the command fails.
 pub(crate) async fn dispatch(cli: Cli) -> Result<()> {
     match cli.command {
         Command::Run(file) => run::run(&file).await,

@@ -29,7 +29,7 @@ use crate::{
     sealing::Sealer,
 };
 
-/// What a node needs to run.
+/// The configuration of a running node.
 pub struct DaemonOptions {
     /// The data directory.
     pub directory: PathBuf,
@@ -41,30 +41,30 @@ pub struct DaemonOptions {
     pub api_listen: SocketAddr,
     /// Where clients reach it.
     pub api_address: String,
-    /// How fast things are expected to go.
+    /// Raft's timeouts and snapshot thresholds.
     pub timing: Timing,
-    /// The log's files.
+    /// Options of the write-ahead log.
     pub wal: WalOptions,
     /// Limits of the API.
     pub api: ApiSection,
     /// The hosts it drives.
     pub hosts: Vec<Arc<LocalHost>>,
-    /// The way from its simulated hosts to others'.
+    /// Connects its simulated hosts to those of other nodes.
     pub links: Arc<PeerLinks>,
     /// Whether it drives zones of providers.
     pub rents: bool,
-    /// What cuts the power of hosts.
+    /// The agents that can power hosts off.
     pub agents: Arc<[FencingAgent]>,
-    /// Who is told of alerts.
+    /// The receivers of alert notifications.
     pub receivers: Arc<[Receiver]>,
 }
 
-/// Instances of one host that are worked on at one time.
+/// Most instances of one host that are reconciled concurrently.
 const PARALLEL: usize = 32;
 
 /// A running node.
 pub struct Daemon {
-    /// Its state.
+    /// Its replica of the cluster's state.
     pub store: Store,
     actors: ActorSystem,
     hosts: Vec<Arc<LocalHost>>,
@@ -79,11 +79,11 @@ impl Daemon {
     /// Starts a node that is set up.
     ///
     /// # Errors
-    /// When its data cannot be trusted or an address cannot be listened on.
+    /// If its data is damaged or in use, or it cannot listen on an address.
     pub async fn start(options: DaemonOptions, files: Files) -> Result<Daemon> {
         allow_files();
         take_small_pages();
-        // Before anything is counted.
+        // Must run before any metric is used.
         let _ = metrics::start();
         let files = Arc::new(files);
         let shared = files::images(&options.directory);
@@ -101,7 +101,7 @@ impl Daemon {
             &files.identity,
         )
         .await?;
-        // After the store holds the directory's lock: another process' files are not touched.
+        // Only now that the store holds the directory's lock, so that another process's files are not touched.
         let images = ImageFiles::open(&shared)
             .with_context(|| format!("cannot use {}", shared.display()))?;
         let images = Arc::new(images);
@@ -179,8 +179,8 @@ impl Daemon {
         &self.actors
     }
 
-    /// Stops for a while, as for an upgrade or with its machine: tells the cluster first, which leaves this node's hosts
-    /// alone until it is back.
+    /// Stops for an upgrade or a reboot. Announces the absence first, so that the cluster does not declare this node's
+    /// hosts lost meanwhile.
     pub async fn leave(self, why: Leave) {
         self.hand_over().await;
         self.rest().await;
@@ -188,8 +188,8 @@ impl Daemon {
         self.end().await;
     }
 
-    /// Stops in order: hands the leadership over if somebody can take it, lets requests end, leaves
-    /// everything that was acknowledged on the disk. Its hosts are soon missed.
+    /// Stops gracefully: transfers leadership if possible, lets requests finish, and leaves all acknowledged data on
+    /// disk. The leases of its hosts then expire.
     pub async fn stop(self) {
         self.hand_over().await;
         self.rest().await;
@@ -208,19 +208,19 @@ impl Daemon {
         }
     }
 
-    /// Stops the nodes of a whole cluster: while one has work to end, all others are there to decide.
+    /// Stops all nodes of a cluster. All actors stop before any store does, so that their last proposals have a quorum.
     pub async fn stop_all(daemons: Vec<Daemon>) {
         future::join_all(daemons.iter().map(Daemon::rest)).await;
         future::join_all(daemons.into_iter().map(Daemon::end)).await;
     }
 
-    /// Begins nothing more.
+    /// Stops the actors and the renewal of the certificate.
     async fn rest(&self) {
         self.renewing.abort();
         self.actors.stop().await;
     }
 
-    /// Ends, when its actors have.
+    /// Stops the API and the store. The actors must have stopped.
     async fn end(self) {
         const PATIENCE: Duration = Duration::from_secs(5);
         let flushed = tokio::task::spawn_blocking(move || self.monitor.flush());
@@ -232,7 +232,7 @@ impl Daemon {
     }
 }
 
-/// Has as many files open as it may: each connection is one.
+/// Raises the soft limit on open files to the hard limit: each connection needs one.
 fn allow_files() {
     use rustix::process::{Resource, getrlimit, setrlimit};
     let mut limit = getrlimit(Resource::Nofile);
@@ -242,9 +242,8 @@ fn allow_files() {
     }
 }
 
-/// Has the kernel give memory by the small page: a node touches a little here and there of what its allocator holds,
-/// and of a large page all two mebibytes are cleared for it. What it starts inherits that; drivers take it back, for
-/// guests are better off with large ones.
+/// Disables transparent huge pages. A node touches its heap sparsely, and the kernel would zero 2 MiB for each page.
+/// Child processes inherit this; drivers enable them again, because guests benefit from them.
 fn take_small_pages() {
     if let Err(error) = rustix::thread::disable_transparent_huge_pages(true) {
         tracing::debug!(%error, "memory may come in large pages");
@@ -253,7 +252,7 @@ fn take_small_pages() {
 
 /// Renews the node's certificate in time.
 async fn renew(files: Arc<Files>, addresses: Vec<String>) {
-    /// A clock that was wrong is set right at any moment.
+    /// Check often: a wrong clock may be corrected at any time.
     const INTERVAL: Duration = Duration::from_secs(60);
     loop {
         let now_s = i64::try_from(crate::clock::wall_ms() / 1_000).unwrap_or(i64::MAX);

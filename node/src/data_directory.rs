@@ -1,5 +1,5 @@
-//! The data directory of a machine that becomes a node. QEMU runs as a user of its own where libvirt is the system's, and must
-//! get through the directory to the disks in it; nobody else may.
+//! Creates a node's data directory. Under the system's libvirt QEMU runs as its own user, and must be able to traverse
+//! the directory to reach its disks. Other users must not.
 
 use std::{
     io,
@@ -15,13 +15,13 @@ use crate::{
 /// QEMU's group in Debian.
 const QEMU: &str = "libvirt-qemu";
 const PASSAGE: u32 = 0o710;
-/// Whether anybody but the owner gets through.
+/// The execute bits of group and others.
 const ANY_PASSAGE: u32 = 0o011;
 
-/// Makes the directory if it is not there, and lets QEMU through if this machine's libvirt is to run guests.
+/// Creates the directory if needed, and lets QEMU traverse it if a host uses the system's libvirt.
 ///
 /// # Errors
-/// When it cannot be made.
+/// If it cannot be created.
 pub fn prepare(config: &Config) -> io::Result<()> {
     let groups = std::fs::read_to_string("/etc/group").unwrap_or_default();
     let is_local =
@@ -32,7 +32,7 @@ pub fn prepare(config: &Config) -> io::Result<()> {
 
 fn open_to(data: &Path, qemu: Option<u32>) -> io::Result<()> {
     if !data.exists() {
-        // QEMU must get through those above it too.
+        // Parents get the default mode, since QEMU must traverse them too.
         if let Some(above) = data.parent() {
             std::fs::create_dir_all(above)?;
         }
@@ -43,7 +43,7 @@ fn open_to(data: &Path, qemu: Option<u32>) -> io::Result<()> {
         && metadata.is_dir()
         && metadata.mode() & ANY_PASSAGE == 0
     {
-        // Whoever may not do this is told what to do by the checks that follow.
+        // If this fails, the later checks tell the user what to do.
         if std::os::unix::fs::chown(data, None, Some(qemu)).is_ok() {
             std::fs::set_permissions(data, PermissionsExt::from_mode(PASSAGE))?;
         }
@@ -51,7 +51,7 @@ fn open_to(data: &Path, qemu: Option<u32>) -> io::Result<()> {
     Ok(())
 }
 
-/// The number of a group in the text of /etc/group.
+/// Finds a group's id in the text of /etc/group.
 fn group(groups: &str, name: &str) -> Option<u32> {
     groups.lines().find_map(|line| {
         let mut fields = line.split(':');
@@ -64,7 +64,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn qemu_gets_through_and_nobody_else() {
+    fn only_qemu_may_traverse_the_directory() {
         let directory = tempfile::tempdir().unwrap();
         let above = directory.path().join("above");
         let data = above.join("data");

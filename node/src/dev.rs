@@ -1,5 +1,5 @@
-//! `novacron dev`: a whole cluster in one process on loopback, with simulated hosts. For trying out
-//! and for tests; everything but the hypervisors is the real thing.
+//! `novacron dev`: a whole cluster in one process on loopback, for trials and tests. Only the hypervisors are
+//! simulated.
 
 use std::{
     net::{Ipv4Addr, SocketAddr, TcpListener},
@@ -27,41 +27,41 @@ use crate::{
     links::PeerLinks,
 };
 
-/// What the cluster is to be like.
+/// The size and behaviour of a development cluster.
 #[derive(Clone)]
 pub struct DevOptions {
     /// How many nodes, 1 to 9.
     pub nodes: usize,
     /// How many simulated hosts in all, spread over the nodes.
     pub hosts: usize,
-    /// Where everything lies; it is used again if it exists.
+    /// The directory for all data. A cluster that exists there is reused.
     pub directory: PathBuf,
     /// Calls of a simulated driver that fail, out of a thousand.
     pub failures_per_mille: u64,
     /// How fast nodes expect each other to answer.
     pub timing: Timing,
-    /// What is done with a host before its node takes it up, when something is.
+    /// A hook that modifies each host before its node starts.
     pub over: Option<Over>,
-    /// Who is told of alerts.
+    /// The receivers of alert notifications.
     pub receivers: Arc<[actors::Receiver]>,
-    /// What cuts the power of hosts.
+    /// The agents that can power hosts off.
     pub agents: Arc<[actors::FencingAgent]>,
 }
 
-/// Puts something over a simulated host.
+/// Modifies a simulated host, for example to wrap its driver.
 pub type Over = Arc<dyn Fn(&mut LocalHost) + Send + Sync>;
 
 /// A running cluster.
 pub struct DevCluster {
     /// Its nodes; `None` for one that was stopped.
     pub daemons: Vec<Option<Daemon>>,
-    /// What a client needs.
+    /// Endpoints and credential for clients.
     pub access: Access,
     options: DevOptions,
     members: Vec<Member>,
 }
 
-/// What a client needs to know.
+/// Endpoints and credential for a client.
 #[derive(Clone, Debug, serde::Serialize, serde::Deserialize)]
 pub struct Access {
     /// `host:port` of the nodes' API.
@@ -74,7 +74,7 @@ pub struct Access {
     pub bearer: String,
 }
 
-/// Where a node is.
+/// A node's directory and addresses.
 #[derive(Clone, Debug, serde::Serialize, serde::Deserialize)]
 struct Member {
     directory: PathBuf,
@@ -82,7 +82,7 @@ struct Member {
     api: SocketAddr,
 }
 
-/// What is kept to start the same cluster again.
+/// The content of `dev.json`, from which the cluster is restarted.
 #[derive(serde::Serialize, serde::Deserialize)]
 struct Kept {
     access: Access,
@@ -90,10 +90,10 @@ struct Kept {
 }
 
 impl DevCluster {
-    /// Starts a cluster: a new one, or the one that lies in the directory.
+    /// Starts the cluster in the directory, creating it if needed.
     ///
     /// # Errors
-    /// When a node cannot be set up or started.
+    /// If a node cannot be set up or started.
     pub async fn start(options: DevOptions) -> Result<DevCluster> {
         let kept = options.directory.join("dev.json");
         if let Ok(text) = std::fs::read_to_string(&kept) {
@@ -152,12 +152,11 @@ impl DevCluster {
         Ok(cluster)
     }
 
-    /// Waits until the cluster knows its hosts: nodes are still taking them up when they run, and who asks for a
-    /// host by its name at once is to find it.
+    /// Waits until all hosts are registered. Nodes register them after starting, and a client must find them at once.
     async fn hear_of_hosts(&self) -> Result<()> {
         const PATIENCE: Duration = Duration::from_secs(120);
         let first = self.daemons.first().and_then(Option::as_ref).context("no node runs")?;
-        // A cluster that is used again has the nodes it was made with, whatever is asked for now.
+        // A reused cluster keeps its original nodes, whatever the options say now.
         let (hosts, nodes, there) = (self.options.hosts, self.options.nodes, self.members.len());
         let driven = (0..hosts).filter(|host| host % nodes < there).count();
         let mut views = first.store.views();
@@ -231,14 +230,14 @@ impl DevCluster {
         hosts.collect()
     }
 
-    /// Stops one node, which the others soon miss.
+    /// Stops one node without announcing it, so the leases of its hosts expire.
     pub async fn stop_node(&mut self, number: usize) {
         if let Some(daemon) = self.daemons[number].take() {
             daemon.stop().await;
         }
     }
 
-    /// Stops one node for a while, as for an upgrade.
+    /// Stops one node after announcing its absence, as for an upgrade.
     pub async fn leave_node(&mut self, number: usize, why: actors::Leave) {
         if let Some(daemon) = self.daemons[number].take() {
             daemon.leave(why).await;
@@ -253,8 +252,7 @@ impl DevCluster {
         let begun = Instant::now();
         loop {
             match self.run(number).await {
-                // Raft's own tasks may outlive its shutdown for a moment; the lock on the directory goes with the
-                // last of them.
+                // Raft's tasks may outlive its shutdown for a moment, and hold the directory's lock until then.
                 Err(error) if is_in_use(&error) && begun.elapsed() < PATIENCE => {
                     tokio::time::sleep(Duration::from_millis(100)).await;
                 }
@@ -276,7 +274,7 @@ fn name(number: usize) -> Name {
     Name::new(&format!("n{number}")).expect("digits make a name")
 }
 
-/// How long a node that was stopped may take until it is gone altogether.
+/// Longest wait for a stopped node to release its directory.
 const PATIENCE: Duration = Duration::from_secs(30);
 
 fn is_in_use(error: &anyhow::Error) -> bool {
@@ -284,9 +282,8 @@ fn is_in_use(error: &anyhow::Error) -> bool {
     matches!(error, Some(StoreError::Damage(DamageError::InUse { .. })))
 }
 
-/// An address that nobody listens on, and that this process has not handed out before: a node that is
-/// not started yet, or stopped for a while, keeps its own. It is below the ports that the kernel hands
-/// out: one of those could be somebody's before the node listens.
+/// Returns a free loopback address that this process has not handed out before, so that a stopped or not yet started
+/// node keeps its port. The port is below the ephemeral range, which another socket could take before the node listens.
 fn free() -> Result<SocketAddr> {
     const TRIES: usize = 64;
     const PORTS: std::ops::Range<u16> = 10_240..32_768;
@@ -309,7 +306,7 @@ fn free() -> Result<SocketAddr> {
 /// When one is refused.
 pub async fn seed(access: &Access, count: u32) -> Result<()> {
     use proto::v1::{self, images_client::ImagesClient, vms_client::VmsClient};
-    /// Requests under way at one time.
+    /// Concurrent requests.
     const PARALLEL: u32 = 64;
     let client = client::Client::new(client::Options {
         endpoints: access.endpoints.clone(),

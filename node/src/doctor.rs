@@ -17,11 +17,10 @@ pub use ports::answers;
 
 use crate::{config::Config, files};
 
-/// How long the hypervisors and guards of this machine are waited for.
+/// Timeout for the checks of this machine's hypervisors and guards.
 const PATIENCE: Duration = Duration::from_secs(15);
 
-/// Everything that can be found out with this configuration. `client` reaches the cluster, if somebody has chosen
-/// one; else why not.
+/// Runs all checks for this configuration. `client` is the selected cluster's client, or the reason why there is none.
 pub async fn examine(file: &Path, client: Result<Client, String>) -> Vec<Finding> {
     let config = match Config::read(file) {
         Ok(config) => config,
@@ -34,13 +33,13 @@ pub async fn examine(file: &Path, client: Result<Client, String>) -> Vec<Finding
     };
     let mut findings = vec![Finding::good("config", format!("{} is valid", file.display()))];
     let data = config.node.data_directory.clone();
-    // It writes and syncs: for a while.
+    // Blocks: it writes and syncs for up to 5 s.
     let disk = tokio::task::spawn_blocking(move || disk::examine(&data)).await;
     findings.extend(disk.unwrap_or_default());
     findings.extend(system_limits::examine(&config));
     findings.extend(identity::examine(&config));
     findings.extend(ports::examine(&config).await);
-    // Sockets of others are asked: they may take their time.
+    // Blocks: it connects to the sockets of libvirt and the guards.
     let hosts = tokio::task::spawn_blocking(move || {
         let found = config.host.iter().flat_map(|host| hosts::examine(&config, host));
         found.collect::<Vec<_>>()
@@ -53,7 +52,7 @@ pub async fn examine(file: &Path, client: Result<Client, String>) -> Vec<Finding
     findings
 }
 
-/// What can be found out on a machine that is no node.
+/// Runs the checks of the cluster, which also work on a machine that is not a node.
 pub async fn of_cluster(client: Result<Client, String>) -> Vec<Finding> {
     match client {
         Ok(client) => cluster::examine(&client).await,
@@ -64,10 +63,10 @@ pub async fn of_cluster(client: Result<Client, String>) -> Vec<Finding> {
     }
 }
 
-/// What keeps this machine from becoming a node with this configuration.
+/// Returns the problems that prevent this machine from becoming a node with this configuration.
 pub async fn obstacles(config: &Config) -> Vec<Finding> {
     let data = &config.node.data_directory;
-    // Whether it is set up, and whether libvirt runs, is hidden from whoever may not write there.
+    // Check this first: without these rights the later checks cannot see the data directory or libvirt.
     if rustix::fs::access(data, rustix::fs::Access::WRITE_OK) == Err(rustix::io::Errno::ACCESS) {
         let found = format!("you may not write to {}", data.display());
         return vec![Finding::bad("data", found, "run this command as root")];
@@ -120,8 +119,8 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn what_cannot_be_a_node_is_refused_with_a_remedy() {
-        // Others' connections begin at 127.0.0.1: nobody takes a port here that was free.
+    async fn unfit_machine_is_refused_with_a_remedy() {
+        // Outgoing connections use 127.0.0.1, so a free port on this address stays free.
         let listener = || TcpListener::bind("127.83.7.1:0").unwrap();
         let taken = listener();
         let free = [listener(), listener()].map(|it| it.local_addr().unwrap().to_string());
@@ -153,7 +152,7 @@ mod tests {
             std::fs::create_dir_all(data.join("identity")).unwrap();
             std::fs::write(data.join("identity/node.json"), "").unwrap();
         };
-        // Another machine's libvirt is not asked, and its disks are none of ours.
+        // A remote libvirt and its disks are not checked.
         let far = |program: &str| {
             format!(
                 "[[host]]\nname = \"h1\"\ndriver = \"libvirt\"\nuri = \"qemu+tls://h1.example/system\"\n\

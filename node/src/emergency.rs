@@ -1,4 +1,4 @@
-//! Emergency access: whoever is root on a node has the key of the cluster's authority, and shows it.
+//! Emergency access: root on a node gets an admin credential by proving that it can read the authority's key.
 
 use anyhow::{Context, Result, ensure};
 use client::{Client, Options, v1, v1::credentials_client::CredentialsClient};
@@ -9,22 +9,22 @@ use std::time::Duration;
 use crate::{clock::wall_ms, config::Config, files::Files, sealing::Sealer};
 
 const PURPOSE: &str = "emergency";
-/// How long a proof is good for, milliseconds: the clocks of two nodes may differ.
+/// Lifetime of a proof, ms. Long enough for the clocks of two nodes to differ.
 const PROOF_MS: u64 = 300_000;
-/// How long the cluster may take.
+/// Timeout of the request.
 const PATIENCE: Duration = Duration::from_secs(30);
 
-/// What only this cluster's nodes can write.
+/// The request, sealed with a key that only this cluster's nodes have.
 #[derive(Serialize, Deserialize)]
 struct Proof {
     reason: String,
     until_ms: u64,
 }
 
-/// The reason in a proof.
+/// Verifies a proof and returns the reason in it.
 ///
 /// # Errors
-/// What is wrong with the proof.
+/// If the proof is invalid or has expired.
 pub(crate) fn reason(authority: &Authority, proof: &str) -> Result<String, &'static str> {
     let text = Sealer::new(authority).take_back(proof, PURPOSE);
     let proof = text.and_then(|text| serde_json::from_slice::<Proof>(&text).ok());
@@ -35,7 +35,7 @@ pub(crate) fn reason(authority: &Authority, proof: &str) -> Result<String, &'sta
 /// Asks the cluster for an admin credential, as root on the node with this configuration.
 ///
 /// # Errors
-/// When this machine is no node, when its key cannot be read, or when the cluster decides nothing.
+/// If this machine is not a node, its key cannot be read, or the cluster does not grant access.
 pub async fn access(config: &Config, reason: &str) -> Result<cli::Access> {
     ensure!(!reason.trim().is_empty(), "--reason is empty; say why this is needed");
     let files = Files::load(&config.node.data_directory)?;

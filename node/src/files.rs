@@ -1,8 +1,7 @@
-//! A node's own files beside its store: who it is, its certificate, and the cluster's authority.
+//! The `identity` directory of a node: its ids, its certificate, and the cluster's certificate authority.
 //!
-//! The authority's key lies on every node, so that any of them can admit others and renew its own
-//! certificate: losing a node, the first one too, loses nothing. Whoever can read it is the cluster;
-//! the directory is for root's eyes only.
+//! The authority's key is on every node, so that any node can admit others and renew its own certificate, and losing a
+//! node loses nothing. That key gives full control of the cluster, so only root may read the directory.
 
 use std::{
     io::Write,
@@ -19,26 +18,26 @@ use domain::{
 use raft_store::identity::{self, Authority, Identity, Subject};
 use serde::{Deserialize, Serialize};
 
-/// Who a node is. Written last: without it a directory is not set up.
+/// A node's identity, in `node.json`. It is written last and marks the directory as set up.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct NodeFile {
-    /// The cluster.
+    /// The cluster's id.
     pub cluster: ClusterId,
-    /// Its name.
+    /// The cluster's name.
     pub cluster_name: Name,
-    /// This node.
+    /// This node's id.
     pub node: NodeId,
-    /// Its name.
+    /// This node's name.
     pub name: Name,
     /// The identity of its data directory.
     pub store: StoreId,
 }
 
-/// A node's files, read.
+/// The loaded content of the `identity` directory.
 pub struct Files {
     directory: PathBuf,
-    /// Who it is.
+    /// The node's ids and names.
     pub node: NodeFile,
     /// The cluster's authority.
     pub authority: Authority,
@@ -56,7 +55,7 @@ fn folder(data: &Path) -> PathBuf {
     data.join("identity")
 }
 
-/// Where the node's copies of images lie.
+/// Returns the directory with the node's copies of images.
 pub(crate) fn images(data: &Path) -> PathBuf {
     data.join("images")
 }
@@ -91,7 +90,7 @@ impl Files {
     /// Reads the files of a node.
     ///
     /// # Errors
-    /// When the directory is not set up, or a file is not what it should be.
+    /// If the directory is not set up, or a file is unreadable or damaged.
     pub fn load(data: &Path) -> Result<Files> {
         if !is_set_up(data) {
             bail!(
@@ -116,8 +115,8 @@ impl Files {
             authority.certificate_pem(),
         ) {
             Ok(identity) => identity,
-            // The certificate is gone, or another key's: the authority is here, and signs the key again. It is
-            // written when the node runs.
+            // The certificate is missing or does not match the key, so sign the key again. The running node writes a
+            // new one.
             Err(_) => {
                 let certificate = sign(&authority, &node, &key, Vec::new())?;
                 Identity::load(&certificate, &key, authority.certificate_pem())?
@@ -126,20 +125,20 @@ impl Files {
         Ok(Files { directory, node, authority, identity })
     }
 
-    /// When the node's certificate begins and ends, Unix seconds.
+    /// Returns the start and end of the certificate's validity, Unix seconds.
     ///
     /// # Errors
-    /// When it cannot be read.
+    /// If it cannot be read.
     pub fn certificate_validity_s(&self) -> Result<(i64, i64)> {
         let path = self.directory.join(CERTIFICATE);
         Ok(identity::validity(&std::fs::read_to_string(&path)?)?)
     }
 
-    /// Makes a new certificate when a third of the present one's time is left, or when that does not hold yet, since
-    /// it was made by a clock that was fast; and uses it at once.
+    /// Renews the certificate if it is damaged, has a third of its validity left, or is not valid yet because a fast
+    /// clock issued it. The new one is used at once. Returns whether it was renewed.
     ///
     /// # Errors
-    /// When the new one cannot be made or written; the present one stays in use.
+    /// If the new one cannot be created or written; the current one stays in use.
     pub fn renew_if_due(&self, addresses: Vec<String>, now_s: i64) -> Result<bool> {
         let third_s = i64::try_from(identity::NODE_VALIDITY.as_secs() / 3)?;
         let key = std::fs::read_to_string(self.directory.join(KEY))?;
@@ -150,8 +149,7 @@ impl Files {
         if is_whole && self.certificate_validity_s().is_ok_and(holds) {
             return Ok(false);
         }
-        // The key stays: were there two files to replace, a crash or a full disk in between would leave a pair
-        // that does not belong together.
+        // Keep the key: with two files to replace, a crash or a full disk could leave a mismatched pair.
         let certificate = sign(&self.authority, &self.node, &key, addresses)?;
         write(&path, &certificate)?;
         self.identity.replace(&certificate, &key)?;
@@ -159,7 +157,7 @@ impl Files {
     }
 }
 
-/// A certificate for a node's key.
+/// Issues a certificate for a node's key.
 fn sign(
     authority: &Authority,
     node: &NodeFile,
@@ -191,7 +189,7 @@ pub(crate) fn make_directory(path: &Path) -> Result<()> {
         .with_context(|| format!("cannot make {}", path.display()))
 }
 
-/// Writes a file that only its owner reads, so that after a crash it is the old one or the new one.
+/// Writes a file with mode 0600, atomically and durably.
 pub(crate) fn write(path: &Path, text: &str) -> Result<()> {
     let temporary = path.with_extension("tmp");
     let written = std::fs::OpenOptions::new()
@@ -253,7 +251,7 @@ mod tests {
         let directory = tempfile::tempdir().unwrap();
         let files = node(directory.path());
         let key = std::fs::read(folder(directory.path()).join(KEY)).unwrap();
-        // The clock goes to and fro; certificates are made by the machine's own, which is right.
+        // Only the time of the check varies; certificates are issued with the real clock.
         for (days, renewed) in [(0, false), (59, false), (61, true), (-1, true), (-70, true)] {
             let done = files.renew_if_due(vec!["10.0.0.1:7401".into()], now_s() + days * DAY_S);
             assert_eq!(done.unwrap(), renewed, "{days}");
@@ -261,13 +259,13 @@ mod tests {
         assert_eq!(std::fs::read(folder(directory.path()).join(KEY)).unwrap(), key);
         let (begins_s, ends_s) = files.certificate_validity_s().unwrap();
         assert!(begins_s <= now_s() && ends_s > now_s() + 89 * DAY_S);
-        // An authority that was made by a fast clock holds all the same.
+        // The authority is backdated, so it is valid even if a fast clock created it.
         let authority = files.authority.certificate_pem();
         assert!(identity::validity(authority).unwrap().0 < now_s() - 365 * DAY_S);
     }
 
     #[test]
-    fn a_node_starts_with_a_certificate_that_is_lost_or_another_keys() {
+    fn missing_or_mismatched_certificate_is_replaced() {
         let directory = tempfile::tempdir().unwrap();
         drop(node(directory.path()));
         let at = folder(directory.path());

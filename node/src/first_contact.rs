@@ -1,8 +1,7 @@
-//! First contact: the authority of a cluster that is known only by the hash in a join token.
+//! Fetches a cluster's certificate authority, of which a join token has only the hash.
 //!
-//! The first connection believes nothing: it only looks at the certificates that are presented, and
-//! is closed. The authority among them is believed if it has the hash of the token, and everything
-//! after that goes through the stock verifiers with that authority.
+//! The first connection trusts nothing: it records the presented certificates and is closed. The one that has the
+//! token's hash is the authority. All later connections verify normally against it.
 
 use std::{
     sync::{Arc, Mutex, PoisonError},
@@ -18,13 +17,13 @@ use rustls::{
 };
 use tokio::net::TcpStream;
 
-/// Why there is no authority.
+/// Why the authority could not be fetched.
 #[derive(Debug, thiserror::Error)]
 pub enum PinError {
-    /// Nobody answers.
+    /// The connection or the handshake failed.
     #[error("{0}")]
     Unreachable(String),
-    /// Somebody else answers.
+    /// The server's chain lacks the pinned authority.
     #[error(
         "it belongs to another cluster than the token, or somebody is in between: its authority is \
          not the one that the token pins"
@@ -34,10 +33,10 @@ pub enum PinError {
 
 const TIMEOUT: Duration = Duration::from_secs(5);
 
-/// The authority with this hash, PEM, and the cluster it says it is of.
+/// Returns the authority with this hash, as PEM, and the cluster id in the server's certificate.
 ///
 /// # Errors
-/// [`PinError`].
+/// If the server is unreachable or has another authority.
 pub async fn fetch_authority(address: &str, pin: Digest) -> Result<(String, ClusterId), PinError> {
     let unreachable = |error: &dyn std::fmt::Display| PinError::Unreachable(error.to_string());
     let provider = Arc::new(rustls::crypto::ring::default_provider());
@@ -66,7 +65,7 @@ pub async fn fetch_authority(address: &str, pin: Digest) -> Result<(String, Clus
     Ok((raft_store::identity::to_pem(authority), cluster))
 }
 
-/// Looks at certificates and judges nothing.
+/// A verifier that records the certificate chain and accepts any.
 #[derive(Debug)]
 struct Looker {
     provider: Arc<CryptoProvider>,

@@ -1,5 +1,5 @@
-//! Setting nodes up: `init` founds a cluster, or has one go on from a backup; `join` enters one, `reset`
-//! leaves for good, `recover` goes on without the others.
+//! Node setup: `init` creates or restores a cluster, `join` enters one, `reset` deletes the node's data, and `recover`
+//! continues with this node alone.
 
 mod founded;
 mod joining;
@@ -32,19 +32,19 @@ use crate::{
     files::{self, Files, NodeFile},
 };
 
-/// Join tokens of the founding are good for this long.
+/// Lifetime of the join tokens that `init` prints.
 const TOKEN_TTL_MS: u64 = 60 * 60 * 1000;
 
 fn mint<K: TypedUuidKind>() -> TypedUuid<K> {
     TypedUuid::from_untyped_uuid(uuid::Uuid::now_v7())
 }
 
-/// Who a node is to become.
+/// The directory, name and addresses of a new node.
 #[derive(Clone, Debug)]
 pub struct Setup<'a> {
     /// Its data directory.
     pub directory: &'a Path,
-    /// Its name.
+    /// The node's name, unique in the cluster.
     pub name: Name,
     /// Where other nodes reach it.
     pub peer_address: &'a str,
@@ -54,11 +54,11 @@ pub struct Setup<'a> {
     pub hosts: Vec<Name>,
 }
 
-/// Founds a cluster in a fresh data directory: afterwards everything in it is durable, and the node
-/// can be run. It makes a token for each node in `expect`: `None` is one of any name.
+/// Creates a cluster in a fresh data directory, durably, so that the node can be run. Creates a join token for each
+/// entry in `expect`; `None` allows any node name.
 ///
 /// # Errors
-/// When the directory is in use, or cannot be written.
+/// If the directory is in use or cannot be written.
 pub async fn found(
     setup: &Setup<'_>,
     cluster_name: Name,
@@ -67,12 +67,12 @@ pub async fn found(
     begin(setup, Cluster { id: mint(), name: cluster_name }, Founder::NODE, expect, None).await
 }
 
-/// Has a cluster go on from a backup, in a fresh data directory: with this node alone, an authority of
-/// its own, and an admin credential beside those it had. `epoch` must be later than any that the cluster
-/// has had since; the one after the backup's, when none is given.
+/// Restores a cluster from a backup into a fresh data directory, with this node alone, a new authority, and an
+/// additional admin credential. `epoch` must be higher than any that the cluster has had; the default is the backup's
+/// plus one.
 ///
 /// # Errors
-/// When the file is no whole backup, or as [`found`].
+/// If the file is not a complete backup, if the epoch is too low, or as [`found`].
 pub async fn restore(
     setup: &Setup<'_>,
     backup: &Path,
@@ -102,7 +102,7 @@ async fn begin(
         bail!("{} is set up already; `novacron run` starts it", setup.directory.display());
     }
     if setup.directory.join(FOUNDED).exists() {
-        // A try was interrupted before there was a cluster, and what it wrote is in the way.
+        // Remove the files of an attempt that was interrupted before the cluster existed.
         reset(setup.directory)?;
     }
     let store_id: StoreId = mint();
@@ -151,7 +151,7 @@ async fn begin(
     let node_file =
         NodeFile { cluster, cluster_name, node, name: setup.name.clone(), store: store_id };
     Files::create(setup.directory, &node_file, &authority, &certificate_pem, &key_pem)
-        // What was written until here would be in the way of the next try.
+        // The files written so far would block the next attempt.
         .inspect_err(|_| drop(reset(setup.directory)))?;
     Ok(founded)
 }
@@ -170,9 +170,9 @@ fn invite(
     (invitation, (node, text.to_string()))
 }
 
-/// What a founding says, for a cluster that was founded before.
+/// Converts the data of a new cluster into the new epoch of a restored one.
 fn anew(saved: &State, epoch: u16, founding: &Founding) -> Anew {
-    // Names of credentials are unique; this one is told from those of earlier restorations.
+    // Credential names are unique; the index distinguishes this one from those of earlier restores.
     let name = Name::new(&format!("restored-{}", saved.index)).expect("letters, a dash and digits");
     Anew {
         node: founding.first_node(crate::clock::wall_ms()),
@@ -184,7 +184,7 @@ fn anew(saved: &State, epoch: u16, founding: &Founding) -> Anew {
 
 /// Writes the first entries of a cluster's log.
 async fn write_log(setup: &Setup<'_>, identity: &Arc<Identity>, founding: Founding) -> Result<()> {
-    // The node founds alone and talks to nobody: it listens where nobody can reach it.
+    // The node needs no peers yet, so it listens on an ephemeral loopback port.
     let store = Store::open(
         Options {
             directory: setup.directory.to_owned(),
@@ -204,10 +204,10 @@ async fn write_log(setup: &Setup<'_>, identity: &Arc<Identity>, founding: Foundi
     Ok(founded?)
 }
 
-/// Keeps a node from running in a data directory until the answer is dropped, if there was ever one.
+/// Locks a data directory against a running node until the result is dropped. `None` if no node has ever run there.
 ///
 /// # Errors
-/// When one runs.
+/// If a node is running.
 pub(crate) fn hold(data: &Path) -> Result<Option<std::fs::File>> {
     let lock = std::fs::OpenOptions::new().write(true).open(data.join("lock")).ok();
     let operation = rustix::fs::FlockOperation::NonBlockingLockExclusive;
@@ -217,13 +217,13 @@ pub(crate) fn hold(data: &Path) -> Result<Option<std::fs::File>> {
     Ok(lock)
 }
 
-/// Empties a data directory, so that the machine can join anew. The node it was is gone for good.
+/// Deletes the node from a data directory for good, so that the machine can join again.
 ///
 /// # Errors
-/// When the directory is in use or cannot be emptied.
+/// If the directory is in use or cannot be emptied.
 pub fn reset(data: &Path) -> Result<()> {
     let _held = hold(data)?;
-    // Who its hosts are stays, as what is on them does: another node may take them up.
+    // Host ids and disks stay, so that the next node can take the hosts over.
     for name in ["identity", "log", "snapshot", "state", "marker", "lock"] {
         remove(&data.join(name))?;
     }

@@ -1,4 +1,4 @@
-//! From a `[[host]]` of the configuration to a host with a driver.
+//! Creates a host with its driver for each `[[host]]` of the configuration.
 
 mod guards;
 
@@ -29,11 +29,11 @@ use tokio::net::UnixStream;
 
 use crate::{adoption, config::HostSection, files, links::PeerLinks};
 
-/// The hosts of a configuration. Their identities are kept in the data directory. `links` lead from simulated ones to
-/// those of other nodes.
+/// Creates the configured hosts. Their ids are stored in the data directory. `links` connects simulated hosts to those
+/// of other nodes.
 ///
 /// # Errors
-/// When an identity cannot be kept.
+/// If an id cannot be read or stored.
 pub fn local_hosts(
     data: &Path,
     sections: &[HostSection],
@@ -64,7 +64,7 @@ pub fn local_hosts(
     Ok(hosts)
 }
 
-/// A host with a driver process that is started and watched.
+/// Creates a host whose driver is a separate, supervised process.
 fn apart(
     data: &Path,
     section: &HostSection,
@@ -118,10 +118,10 @@ pub(crate) fn state_directory(data: &Path, section: &HostSection) -> PathBuf {
     section.state_directory.clone().unwrap_or_else(usual)
 }
 
-/// The program of a host's driver process.
+/// Returns the path of a host's driver program.
 ///
 /// # Errors
-/// When it is not said where it is, nor known where this program is.
+/// If none is configured and this program's own path is unknown.
 pub(crate) fn program(section: &HostSection) -> std::io::Result<PathBuf> {
     match &section.program {
         Some(program) => Ok(program.clone()),
@@ -129,7 +129,7 @@ pub(crate) fn program(section: &HostSection) -> std::io::Result<PathBuf> {
     }
 }
 
-/// A driver process.
+/// The command line of a driver process.
 struct DriverProcess {
     program: PathBuf,
     socket: PathBuf,
@@ -144,8 +144,8 @@ struct DriverProcess {
 }
 
 impl DriverProcess {
-    /// Starts the driver when none listens, for ever. One that outlived its node is kept, unless the
-    /// configuration has changed since it was started.
+    /// Supervises the driver: starts it whenever its socket accepts no connection. A driver that outlived its node is
+    /// kept, unless its configuration has changed.
     async fn watch(self) {
         const SOON: Duration = Duration::from_millis(100);
         const PAUSE: Duration = Duration::from_secs(1);
@@ -159,7 +159,7 @@ impl DriverProcess {
                     is_ours = true;
                 }
                 pause = PAUSE;
-                // It is asked for nothing here: this ends when the driver does.
+                // Nothing is sent on this connection; the read ends when the driver exits.
                 let _ = tokio::io::copy(&mut driver, &mut tokio::io::sink()).await;
                 tokio::time::sleep(SOON).await;
                 continue;
@@ -176,14 +176,13 @@ impl DriverProcess {
         }
     }
 
-    /// Ends a driver that was started with other arguments, or whose program was replaced since; guests go
-    /// on without it for a moment.
+    /// Terminates a driver whose arguments differ or whose program was replaced. Guests keep running meanwhile.
     fn end_if_changed(&self, driver: &UnixStream) {
         let pid = driver.peer_cred().ok().and_then(|peer| peer.pid());
         let Some(pid) = pid.and_then(Pid::from_raw) else { return };
         let file = format!("/proc/{}/cmdline", pid.as_raw_nonzero());
         let Ok(line) = std::fs::read(file) else { return };
-        // Each argument ends with a zero. The program is before them, and before a script what runs it.
+        // Arguments are NUL-terminated. Compare only the tail: the program, and a script's interpreter, come first.
         let line = line.strip_suffix(&[0]).unwrap_or(&line);
         let had: Vec<&[u8]> = line.split(|byte| *byte == 0).collect();
         let arguments = self.arguments();
@@ -223,7 +222,7 @@ impl DriverProcess {
             .stdin(Stdio::null())
             .stdout(Stdio::null())
             .stderr(log)
-            // A signal to the node's terminal is not for it.
+            // Its own process group, so that Ctrl-C at the node's terminal does not reach it.
             .process_group(0)
             .spawn();
         match child {
@@ -260,21 +259,21 @@ pub fn simulated(id: HostId, name: Name, reserved: Capacity, options: Options) -
     })
 }
 
-/// A pool that simulated hosts see: the same name is the same pool.
+/// Returns a pool for simulated hosts, with an id derived from its name.
 #[must_use]
 pub fn simulated_pool(name: &Name) -> (Name, PoolId) {
     let id = PoolId::from_untyped_uuid(uuid::Uuid::from_u128(u128::from(seed(name))));
     (name.clone(), id)
 }
 
-/// The same name gives the same behaviour.
+/// Derives a deterministic seed from a name (FNV-1a).
 fn seed(name: &Name) -> u64 {
     name.as_str().bytes().fold(0xcbf2_9ce4_8422_2325, |hash, byte| {
         (hash ^ u64::from(byte)).wrapping_mul(0x0100_0000_01b3)
     })
 }
 
-/// Who the host of this name is, as long as the data directory is there.
+/// Returns a host's id from the data directory, creating it on first use.
 pub(crate) fn kept_id(data: &Path, name: &Name) -> Result<HostId> {
     let directory = data.join("hosts");
     files::make_directory(&directory)?;

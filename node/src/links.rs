@@ -1,5 +1,4 @@
-//! How guests come from this node's simulated hosts to those of other nodes: over the connections that nodes have
-//! with each other.
+//! Migration of simulated guests between nodes, over the nodes' peer connections.
 
 use std::{
     fmt, io,
@@ -10,7 +9,7 @@ use domain::id::BootId;
 use drivers::simulator::{Links, Wire, receive_guest};
 use raft_store::Store;
 
-/// The way to the simulated hosts of other nodes, while this node runs.
+/// Connects to the simulated hosts of other nodes, while this node runs.
 #[derive(Default)]
 pub struct PeerLinks(Mutex<Option<Store>>);
 
@@ -21,12 +20,12 @@ impl fmt::Debug for PeerLinks {
 }
 
 impl PeerLinks {
-    /// Guests come and go from here on.
+    /// Starts sending and accepting guests.
     pub(crate) fn open(&self, store: &Store) {
         let mut connections = store.connections();
         self.set(Some(store.clone()));
         tokio::spawn(async move {
-            // It ends with the store.
+            // The channel closes when the store stops.
             while let Some(wire) = connections.recv().await {
                 tokio::spawn(async move {
                     if let Err(error) = receive_guest(Box::new(wire)).await {
@@ -37,7 +36,7 @@ impl PeerLinks {
         });
     }
 
-    /// None goes any more. A driver may outlive its node, and must not keep the node's store.
+    /// Stops sending guests. A driver may outlive its node, and must not keep the node's store alive.
     pub(crate) fn close(&self) {
         self.set(None);
     }

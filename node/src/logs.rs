@@ -1,4 +1,4 @@
-//! Logs: lines for people, or JSON objects for machines.
+//! Logging, as text lines or JSON objects.
 
 use std::{
     fmt::{self, Write},
@@ -23,14 +23,14 @@ use tracing_subscriber::{
 
 use crate::config::{LogFormat, LogSection};
 
-/// Libraries that say too much. `openraft::raft` says for each call that came too late that Raft has ended; why it has is
-/// told once, elsewhere.
+/// Filters for noisy libraries. `openraft::raft` logs every call made after Raft has stopped; the cause is logged once
+/// elsewhere.
 const QUIET: &str = "ractor=off,sled=warn,openraft=error,openraft::raft=off,h2=warn,hyper=warn,tower=warn,rustls=warn,runtime=off,tokio=off";
 
-/// The node whose process this is, once it is known. Nodes of `novacron dev` share one, and have none.
+/// The node's name for log lines. Unset in `novacron dev`, where nodes share a process.
 static NODE: OnceLock<String> = OnceLock::new();
 
-/// Says whose lines are written from now on.
+/// Sets the node's name for all later log lines.
 pub fn of_node(name: &str) {
     let _ = NODE.set(name.to_owned());
 }
@@ -52,8 +52,8 @@ pub fn start(section: &LogSection) {
     };
 }
 
-/// One JSON object per line: `timestamp`, `level`, `node`, `message`, `target`, and the fields of what is told and of what it
-/// is told within. docs/logging.md has their names.
+/// One JSON object per line: `timestamp`, `level`, `node`, `message`, `target`, and the fields of the event and its
+/// spans. docs/logging.md has their names.
 struct Objects;
 
 impl<S, N> FormatEvent<S, N> for Objects
@@ -71,7 +71,7 @@ where
         let mut fields = Fields(Map::new());
         event.record(&mut fields);
         for span in context.event_scope().into_iter().flatten() {
-            // Libraries have spans too, which say nothing of ours.
+            // Skip the spans of libraries.
             if !span.metadata().target().starts_with("novacron") {
                 continue;
             }
@@ -83,7 +83,7 @@ where
                 fields.0.entry(name).or_insert(value);
             }
         }
-        // Last: no field of an event takes their place.
+        // Inserted last, so that an event's fields cannot override them.
         fields.0.insert("timestamp".to_owned(), jiff::Timestamp::now().to_string().into());
         fields.0.insert("level".to_owned(), metadata.level().as_str().into());
         if let Some(node) = NODE.get() {

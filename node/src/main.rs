@@ -14,15 +14,15 @@ use clap::Parser;
 
 use command::Cli;
 
-/// A node makes and drops many small things on several threads; see docs/adr/0016.
+/// A node makes many small allocations on several threads; see docs/adr/0016.
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 fn main() -> ExitCode {
     let cli = Cli::parse();
     let mut runtime = tokio::runtime::Builder::new_multi_thread();
-    // Who is woken comes behind those that wait already, and so finds more to do at a time; see docs/adr/0016. `cargo
-    // install` does not read this repository's flags, and does without.
+    // Woken tasks queue behind waiting ones, so they find larger batches; see docs/adr/0016. `cargo install` ignores
+    // this repository's flags and keeps the LIFO slot.
     #[cfg(tokio_unstable)]
     runtime.disable_lifo_slot();
     let runtime = match runtime.enable_all().build() {
@@ -42,20 +42,20 @@ fn main() -> ExitCode {
     let result = done.unwrap_or_else(|panic| {
         if has_read_enough(&*panic) { Ok(()) } else { panic::resume_unwind(panic) }
     });
-    // A store that hangs on a broken disk must not keep the process.
+    // A store that hangs on a broken disk must not prevent the exit.
     runtime.shutdown_timeout(std::time::Duration::from_secs(2));
     match result {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) if cli::is_told(&error) => ExitCode::from(code(&error)),
         Err(error) => {
-            // Whoever reads it may have read enough.
+            // Standard error may be a closed pipe.
             let _ = std::io::stderr().write_all(message(&error).as_bytes());
             ExitCode::from(code(&error))
         }
     }
 }
 
-/// What is said of an error: its causes, each field that is wrong, and where to look.
+/// Formats an error for the user: its causes, each invalid field, and a hint.
 fn message(error: &anyhow::Error) -> String {
     let mut text = format!("error: {}{}\n", told(error), cli::reason_in_brackets(error));
     let Some(refused) = error.downcast_ref::<client::Error>() else { return text };
@@ -79,7 +79,7 @@ const UNREACHABLE: &str = "       \
        NOVACRON_ACCESS, else that of the current context: `novacron context list`.
 ";
 
-/// An error with its causes. Some say their cause themselves: that is not said twice.
+/// Formats an error with its causes, skipping a cause that the previous message already ends with.
 fn told(error: &anyhow::Error) -> String {
     let mut text = String::new();
     for cause in error.chain().map(ToString::to_string) {
@@ -92,14 +92,13 @@ fn told(error: &anyhow::Error) -> String {
     text
 }
 
-/// Whether it panicked because nobody reads any more what it prints, as when `head` has its lines. `println!` does, and
-/// says so in these words alone.
+/// Whether a panic is `println!` failing on a closed pipe, as with `| head`. Only its message identifies it.
 fn has_read_enough(panic: &(dyn Any + Send)) -> bool {
     let message = panic.downcast_ref::<String>();
     message.is_some_and(|message| message.starts_with("failed printing to stdout: Broken pipe"))
 }
 
-/// 3 when the data directory cannot be trusted, else what operator commands say.
+/// Returns the exit code: 3 if the data directory is damaged, else the CLI's code.
 fn code(error: &anyhow::Error) -> u8 {
     use raft_store::{DamageError, StoreError};
     let is_damage = |cause: &(dyn std::error::Error + 'static)| {
@@ -122,7 +121,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn no_cause_is_told_twice() {
+    fn no_cause_is_printed_twice() {
         let listen = raft_store::StoreError::Listen {
             address: ([127, 0, 0, 1], 7401).into(),
             source: std::io::Error::other("no such address"),
@@ -133,9 +132,9 @@ mod tests {
         assert_eq!(told(&causes), "a: b: c");
     }
 
-    /// A service does not start again after exit code 3.
+    /// systemd does not restart the service after exit code 3.
     #[test]
-    fn a_full_disk_is_no_damage() {
+    fn full_disk_does_not_exit_as_damage() {
         use raft_store::{DamageError, StoreError};
         let (file, what) = (std::path::PathBuf::from("log"), "torn".to_owned());
         let full = std::io::Error::from(std::io::ErrorKind::StorageFull);

@@ -1,4 +1,4 @@
-//! What a node measures, and what it says when it is asked.
+//! The node's metrics, and the response to a scrape.
 
 mod rented;
 
@@ -172,7 +172,7 @@ static STUCK: Gauge<0> = Gauge::new(
 static LOCKS: Gauge<0> = Gauge::new("novacron_locks_held", "Locks that are held.", []);
 static IMAGES: Gauge<0> = Gauge::new("novacron_images", "Images in the cluster.", []);
 
-/// What this crate measures.
+/// The metrics of this crate.
 static OWN: &[Described] = &[
     REQUESTS.described(),
     REQUEST_SECONDS.described(),
@@ -207,7 +207,7 @@ static OWN: &[Described] = &[
     CANARY_FAILURES.described(),
 ];
 
-/// Everything that a node measures.
+/// Returns the metrics of all crates in a node.
 #[must_use]
 pub fn inventory() -> &'static [&'static [Described]] {
     static ALL: std::sync::OnceLock<[&[Described]; 7]> = std::sync::OnceLock::new();
@@ -224,7 +224,7 @@ pub fn inventory() -> &'static [&'static [Described]] {
     })
 }
 
-/// What a node tells of itself is read from here.
+/// The sources of a scrape.
 pub(crate) struct Node {
     pub(crate) store: Store,
     pub(crate) hosts: Vec<Arc<LocalHost>>,
@@ -232,13 +232,13 @@ pub(crate) struct Node {
     pub(crate) directory: std::path::PathBuf,
 }
 
-/// Starts to count. Before anything else of a node: what is looked up earlier counts nowhere.
+/// Installs the recorder. Call it first: series that are looked up earlier record nothing.
 pub(crate) fn start() -> Option<Recorder> {
     Recorder::start(inventory())
 }
 
 impl Node {
-    /// An answer to a scrape, in Prometheus' text form. Reads files: not for a thread that others wait for.
+    /// Renders all metrics in Prometheus' text format. Reads files, so call it on a blocking thread.
     pub(crate) fn tell(&self) -> String {
         let Some(recorder) = start() else { return String::new() };
         recorder.read(|| {
@@ -276,7 +276,7 @@ fn cluster(state: &State) {
         let count = state.hosts.values().filter(|host| host.status == status).count();
         HOSTS.set([status.as_str()], count);
     }
-    // What a zone has is limited by what it costs.
+    // Zones are limited by cost, not by capacity.
     for host in state.hosts.values().filter(|host| host.zone().is_none()) {
         let name = host.name.as_str();
         let labels = [name, host.driver.as_str(), host.schedule.as_str()].map(str::to_owned);
@@ -336,7 +336,7 @@ fn disk(directory: &Path) {
     }
 }
 
-/// What the files of a directory take on the disk.
+/// Returns the disk space that a directory's files occupy, recursively.
 fn bytes_in(directory: &Path) -> u64 {
     use std::os::unix::fs::MetadataExt;
     let entries = std::fs::read_dir(directory).into_iter().flatten().flatten();
@@ -360,10 +360,10 @@ fn process() {
     }
 }
 
-/// When this process began, since 1970.
+/// Returns this process's start time since the Unix epoch.
 fn began() -> Option<Duration> {
     let stat = std::fs::read_to_string("/proc/self/stat").ok()?;
-    // The name before it may have blanks.
+    // The process name, in parentheses, may contain spaces.
     let ticks: u64 = stat.rsplit_once(')')?.1.split_whitespace().nth(19)?.parse().ok()?;
     let since_boot = Duration::from_millis(ticks * 1_000 / rustix::param::clock_ticks_per_second());
     let boot = rustix::time::clock_gettime(rustix::time::ClockId::Boottime);

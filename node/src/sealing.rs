@@ -1,20 +1,20 @@
-//! Secrets: a node seals them before it proposes them, and opens them only to use them.
+//! Encryption of secrets. A node seals a secret before proposing it, and opens it only to use it.
 //!
 //! ```text
 //! authority's key, on every node ─ HKDF ─┐
 //!                                        ├─► wraps the data key, in the state ─ HKDF ─► seals secrets, in the state
-//! recovery key, with people ────── HKDF ─┘
+//! recovery key, kept by admins ─── HKDF ─┘
 //! ```
 //!
-//! **For calls that take a secret.** `Sealer::new(&files.authority).seal(state, text, &id.to_string())?`, where `id` is
-//! that of the object to which the secret belongs, such as the new provider: `key.rs` seals it anew under the same id.
-//! That is all. Before there is a data key `seal` refuses, and names `novacron secret init`. So a recovery key is shown
-//! only to somebody who asked for it, and never lost in the output of a script that adds a provider.
+//! **In calls that take a secret**, use `Sealer::new(&files.authority).seal(state, text, &id.to_string())?`. `id`
+//! identifies the secret's owner, such as the new provider; `key.rs` reseals under the same id. Without a data key
+//! `seal` fails and suggests `novacron secret init`. So the recovery key is shown only to an admin who asks for it, and
+//! is not lost in the output of a script that adds a provider.
 //!
-//! Before `Api::change` takes the digest of the message, put [`Sealer::mark`] in the place of the secret: the digest is
-//! in the log, and a short secret could be guessed from it.
+//! Replace the secret with [`Sealer::mark`] before `Api::change` computes the message's digest. The digest is in the
+//! log, and a short secret could be guessed from it.
 //!
-//! **For drivers.** `open` with the same id, at each use. It says what to do when it cannot.
+//! **For drivers**, call `open` with the same id at each use. Its errors tell the user what to do.
 
 mod key;
 #[cfg(test)]
@@ -35,12 +35,12 @@ use ring::{
     rand::{SecureRandom, SystemRandom},
 };
 
-/// What keys are for: one that follows from the data key seals secrets.
+/// HKDF label of the key that is derived from the data key and seals secrets.
 const SECRET: &str = "secret";
-/// One that follows from the authority's key or the recovery key seals the data key.
+/// HKDF label of the keys that wrap the data key, derived from the authority's key or the recovery key.
 const DATA_KEY: &str = "data key";
 
-/// Seals and opens secrets with what this node has of the cluster's authority.
+/// Seals and opens secrets, with keys derived from the authority's key.
 pub struct Sealer {
     wrapping: LessSafeKey,
     marking: hmac::Key,
@@ -48,10 +48,10 @@ pub struct Sealer {
 }
 
 impl Sealer {
-    /// For the cluster of this authority.
+    /// Derives the keys from the cluster's authority.
     #[must_use]
     pub fn new(authority: &Authority) -> Sealer {
-        // Without the lines around it, and however long its own are.
+        // Use only the PEM body, so that headers and line lengths do not matter.
         let lines = authority.key_pem().lines().map(str::trim);
         let key: String = lines.filter(|line| !line.starts_with('-')).collect();
         let marking = derived(key.as_bytes(), "request", hmac::HMAC_SHA256);
@@ -60,10 +60,10 @@ impl Sealer {
         Sealer { wrapping, marking, lending }
     }
 
-    /// Seals a secret that belongs to the object `bound_to`. It can be opened for no other.
+    /// Seals a secret for the object `bound_to`. It cannot be opened for another object.
     ///
     /// # Errors
-    /// When it is too long, or the cluster's data key is missing or cannot be opened.
+    /// If it is too long, or the cluster's data key is missing or locked.
     pub fn seal(&self, state: &State, text: &[u8], bound_to: &str) -> Result<Sealed, Rejected> {
         if text.len() > limit::SECRET_BYTES_MAX {
             let most = limit::SECRET_BYTES_MAX;
@@ -74,10 +74,11 @@ impl Sealer {
         Ok(seal(&key, row.version, text, bound_to))
     }
 
-    /// Opens a secret. Keep the text no longer than it is used.
+    /// Opens a secret. Keep the plaintext no longer than needed.
     ///
     /// # Errors
-    /// A sentence that says why it cannot be opened, and what to do.
+    /// If the data key is missing or locked, or the secret is damaged or was sealed with a discarded key. The error is
+    /// a message for the user.
     pub fn open(&self, state: &State, sealed: &Sealed, bound_to: &str) -> Result<Vec<u8>, String> {
         let (row, key) = self.data_key(state)?;
         if sealed.key != row.version {
@@ -89,26 +90,26 @@ impl Sealer {
         Ok(text)
     }
 
-    /// What stands for a secret where requests are compared. Without the authority's key nobody can guess from it.
+    /// Returns an HMAC that replaces a secret in request digests. It reveals nothing without the authority's key.
     #[must_use]
     pub fn mark(&self, text: &[u8]) -> Vec<u8> {
         hmac::sign(&self.marking, text).as_ref().to_vec()
     }
 
-    /// A text that somebody keeps for us, and brings back to any node. They can neither read nor change it.
+    /// Encrypts data that a client stores and returns to any node. The client can neither read nor change it.
     #[must_use]
     pub fn lend(&self, text: &[u8], purpose: &str) -> String {
         URL_SAFE_NO_PAD.encode(seal(&self.lending, 0, text, purpose).bytes)
     }
 
-    /// What was lent for the same purpose.
+    /// Decrypts the result of [`Sealer::lend`]. `None` if it was altered or has another purpose.
     #[must_use]
     pub fn take_back(&self, text: &str, purpose: &str) -> Option<Vec<u8>> {
         let bytes = URL_SAFE_NO_PAD.decode(text).ok()?;
         open(&self.lending, &Sealed { key: 0, bytes }, purpose)
     }
 
-    /// The cluster's data key.
+    /// Returns the data key's row, and the derived key that seals secrets.
     fn data_key<'a>(&self, state: &'a State) -> Result<(&'a DataKey, LessSafeKey), String> {
         let row: &DataKey = state.data_key().ok_or(
             "the cluster has no data key yet, with which secrets are encrypted; run `novacron secret init`",
@@ -124,7 +125,7 @@ fn locked(message: String) -> Rejected {
     Rejected::new(Reason::SecretsLocked, message)
 }
 
-/// A key for one purpose, which follows from `secret`.
+/// Derives a key for one purpose from `secret`.
 fn key_for(secret: &[u8], purpose: &str) -> LessSafeKey {
     LessSafeKey::new(derived(secret, purpose, &CHACHA20_POLY1305))
 }
@@ -145,10 +146,10 @@ fn random<const N: usize>() -> [u8; N] {
     bytes
 }
 
-/// The nonce, then the text with its tag. It can only be opened with the same key, version and binding.
+/// Returns nonce, ciphertext and tag. Opening needs the same key, version and binding.
 fn seal(key: &LessSafeKey, version: u32, text: &[u8], bound_to: &str) -> Sealed {
     let nonce: [u8; NONCE_LEN] = random();
-    // All of it at once: growing would leave a copy of the text in memory.
+    // Allocate once: growing would leave a copy of the plaintext in memory.
     let mut bytes: Vec<u8> =
         Vec::with_capacity(NONCE_LEN + text.len() + CHACHA20_POLY1305.tag_len());
     bytes.extend(nonce);

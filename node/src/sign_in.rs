@@ -1,12 +1,12 @@
-//! Sign-in with OpenID Connect: what a node says to identity providers, and whom it believes them to be talking of.
+//! The OpenID Connect client: the authorization code flow for browsers, and the device flow for the CLI.
 //!
 //! ```text
 //!  browser ─ begin ─► provider's page ─► back with a code ─ finish ──────────┐
 //!                                                                            ├─► ID token ─► Person
-//!  command ─ begin_device ─► a person confirms a code ◄─ finish_device ──────┘
+//!  command ─ begin_device ─► the user confirms a code ◄─ finish_device ──────┘
 //! ```
 //!
-//! An ID token never comes from whoever signs in: nodes fetch it from the provider themselves.
+//! Nodes never accept an ID token from the user; they fetch it from the provider.
 
 mod configuration;
 mod http;
@@ -27,36 +27,36 @@ use self::{
     token::{Claims, Expected, Refusal, check},
 };
 
-/// The cluster, as a provider knows it.
+/// The cluster's OAuth client at a provider.
 pub(crate) struct Client<'a> {
     pub(crate) issuer: &'a Issuer,
     /// Its client secret, if it has one.
     pub(crate) secret: Option<String>,
 }
 
-/// Random texts that belong to one sign-in of one browser.
+/// The random values of one browser sign-in.
 #[derive(Debug, Serialize, Deserialize)]
 pub(crate) struct Proof {
-    /// Comes back with the browser.
+    /// Returned in the redirect; prevents CSRF.
     pub(crate) state: String,
-    /// Comes back in the token.
+    /// Returned in the ID token; prevents replay.
     pub(crate) nonce: String,
-    /// Shown for the code. Until then the provider has only its hash.
+    /// The PKCE verifier, sent to redeem the code. Until then the provider has only its hash.
     pub(crate) verifier: String,
 }
 
-/// Who has signed in, as the provider says.
+/// A user whom the provider has authenticated.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct Person {
     pub(crate) subject: String,
-    /// What people call them.
+    /// Display name: user name, email, name or subject, whichever comes first.
     pub(crate) called: String,
     pub(crate) groups: Vec<String>,
-    /// SHA-256 of the token that says it.
+    /// SHA-256 of the ID token.
     pub(crate) token_sha256: Digest,
 }
 
-/// How a person confirms that a command is theirs.
+/// A device authorization response (RFC 8628).
 #[derive(Debug, Deserialize)]
 pub(crate) struct Device {
     pub(crate) device_code: String,
@@ -70,7 +70,7 @@ pub(crate) struct Device {
 }
 
 impl Device {
-    /// Reads what a provider answers. At Google the address has another name.
+    /// Parses the response. Google calls the address `verification_url`.
     fn read(mut told: Map<String, Value>) -> Result<Device, String> {
         if let Some(address) = told.remove("verification_url") {
             told.entry("verification_uri").or_insert(address);
@@ -80,28 +80,28 @@ impl Device {
     }
 }
 
-/// Seconds between two questions, where the provider names none.
+/// Default polling interval, seconds.
 const fn interval() -> u32 {
     5
 }
 
-/// What has become of a code.
+/// The result of polling the device flow.
 #[derive(Debug)]
 pub(crate) enum Confirmed {
-    /// Nobody has confirmed it yet.
+    /// The code is not confirmed yet.
     Pending,
-    /// The same, and the provider is asked too often.
+    /// Still pending, and the client must poll less often.
     SlowDown,
-    /// This person has.
+    /// This user has confirmed it.
     By(Person),
 }
 
-/// Why nobody has signed in.
+/// Why a sign-in failed.
 #[derive(Debug)]
 pub(crate) enum Problem {
-    /// The provider does not answer as it must.
+    /// The provider is unreachable or its response is invalid.
     Provider(String),
-    /// It lets nobody in.
+    /// The provider refused, or its token was rejected.
     Refused(String),
 }
 
@@ -127,17 +127,17 @@ impl Failure {
     }
 }
 
-/// What a provider calls itself that is found at this URL.
+/// Returns the issuer identifier that the provider at this URL publishes.
 pub(crate) async fn name_at(url: &str) -> Result<String, String> {
     Ok(Configuration::read(url).await?.issuer)
 }
 
-/// The way to the providers with which people sign in here.
+/// Runs sign-in flows, and caches the providers' configurations.
 #[derive(Default)]
 pub(crate) struct SignIns(Configurations);
 
 impl SignIns {
-    /// Where a browser is to go. It comes back to `redirect`.
+    /// Returns the authorization URL, from which the browser returns to `redirect`.
     pub(crate) async fn begin(
         &self,
         client: &Client<'_>,
@@ -162,7 +162,7 @@ impl SignIns {
         Ok(url.into())
     }
 
-    /// Who the browser's code is of.
+    /// Exchanges the browser's code for an ID token, and returns its user.
     pub(crate) async fn finish(
         &self,
         client: &Client<'_>,
@@ -184,7 +184,7 @@ impl SignIns {
         self.identify(&known, client, &answer, Some(&proof.nonce)).await
     }
 
-    /// Asks for a code that a person can confirm.
+    /// Requests a code for the user to confirm.
     pub(crate) async fn begin_device(&self, client: &Client<'_>) -> Result<Device, Problem> {
         let known = self.known(client).await?;
         let Some(endpoint) = &known.device_authorization_endpoint else {
@@ -198,7 +198,7 @@ impl SignIns {
         answer.read().and_then(Device::read).map_err(Problem::Provider)
     }
 
-    /// Who has confirmed the code, if anybody has.
+    /// Polls whether the user has confirmed the code.
     pub(crate) async fn finish_device(
         &self,
         client: &Client<'_>,
@@ -224,7 +224,7 @@ impl SignIns {
         self.0.get(&client.issuer.url, AGE_MAX).await.map_err(Problem::Provider)
     }
 
-    /// Reads the token in an answer.
+    /// Verifies the ID token in a response, and returns its user.
     async fn identify(
         &self,
         known: &Configuration,
@@ -262,7 +262,7 @@ impl SignIns {
     }
 }
 
-/// The groups of a person whose token has none: some providers tell them only when they are asked.
+/// Fetches the groups from the userinfo endpoint; some providers omit them from the token.
 async fn asked_groups(
     known: &Configuration,
     subject: &str,
@@ -288,7 +288,7 @@ fn failure(answer: &Answer) -> Result<Failure, Problem> {
     answer.read().map_err(Problem::Provider)
 }
 
-/// Sends a form as the client that the provider knows.
+/// Posts a form with the client's credentials.
 async fn ask(
     known: &Configuration,
     client: &Client<'_>,

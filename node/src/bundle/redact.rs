@@ -1,12 +1,12 @@
-//! Takes secrets out of text: what looks like one, and what stands where one may stand.
+//! Redacts secrets, recognised by their format or by the name of their field.
 
 use serde_json::Value;
 
-/// What stands where a secret was.
+/// The replacement for a secret.
 const GONE: &str = "[redacted]";
-/// How our own secrets begin: credentials, sessions, join tokens and recovery keys.
+/// Prefixes of NovaCron's secrets: credentials, sessions, join tokens and recovery keys.
 const OURS: [&str; 4] = ["nct.", "ncs.", "ncj.", "ncr."];
-/// How fields end whose values may hold anything, as JSON, TOML or a log's text has them; without case, `_` and `-`.
+/// Suffixes of field names whose values may be secret, in JSON, TOML or logs. Case, `_` and `-` are ignored.
 const FIELDS: &[&str] = &[
     "userdata",
     "userdatabytes",
@@ -38,7 +38,7 @@ pub(super) fn redacted(text: &str) -> String {
         if line.contains("-----BEGIN") && line.contains("PRIVATE KEY") {
             out.push_str(GONE);
             out.push('\n');
-            // To its end, or to that of the text.
+            // Skip to the end of the key, or of the text.
             if !line.contains("-----END") {
                 lines.by_ref().find(|rest| rest.contains("-----END"));
             }
@@ -49,7 +49,7 @@ pub(super) fn redacted(text: &str) -> String {
     out
 }
 
-/// The value without secrets: what its fields hold that may hold one, and what looks like one elsewhere.
+/// Redacts the values of secret fields, and anything that looks like a secret in other strings.
 pub(super) fn without_secrets(value: Value) -> Value {
     match value {
         Value::String(text) => redacted(&text).into(),
@@ -65,20 +65,20 @@ pub(super) fn without_secrets(value: Value) -> Value {
     }
 }
 
-/// Whether what a field of this name holds may be a secret.
+/// Whether a field with this name may hold a secret.
 fn may_hold_one(field: &str) -> bool {
     let plain: String =
         field.chars().filter(char::is_ascii_alphanumeric).collect::<String>().to_ascii_lowercase();
     FIELDS.iter().any(|end| plain.ends_with(end))
 }
 
-/// A line of `field = value`, `"field": value` or `field=value`, up to the first field that may hold a secret.
+/// Cuts a line of `field = value`, `"field": value` or `field=value` after the first field name that may hold a secret.
 fn without_fields(line: &str) -> String {
     for (at, _) in line.match_indices(['=', ':']) {
         let before = line[..at].trim_end_matches(['"', '\'', ' ', '\\']);
         let part = |c: char| c.is_ascii_alphanumeric() || matches!(c, '_' | '-');
         let begin = before.rfind(|c: char| !part(c)).map_or(0, |last| last + 1);
-        // A letter behind a backslash is a sign of its own.
+        // The letter of an escape such as `\n` is not part of the name.
         let begin = if line[..begin].ends_with('\\') { begin + 1 } else { begin };
         if before.get(begin..).is_some_and(may_hold_one) {
             let ends = if line.ends_with('\n') { "\n" } else { "" };
@@ -92,7 +92,7 @@ fn without_ours(line: &str) -> String {
     let mut out = String::new();
     let mut rest = line;
     while let Some(at) = OURS.iter().filter_map(|begin| rest.find(begin)).min() {
-        // A letter behind a backslash is a sign of its own.
+        // An escape such as `\n` counts as a word boundary.
         let before = rest[..at].strip_suffix(['n', 't', 'r']).filter(|it| it.ends_with('\\'));
         let before = before.unwrap_or(&rest[..at]);
         let begins = !before.ends_with(|c: char| c.is_ascii_alphanumeric());
@@ -106,7 +106,7 @@ fn without_ours(line: &str) -> String {
     out + rest
 }
 
-/// `scheme://user:password@host` without user and password.
+/// Redacts user and password in `scheme://user:password@host`.
 fn without_urls(line: &str) -> String {
     let mut out = String::new();
     let mut rest = line;
@@ -115,7 +115,7 @@ fn without_urls(line: &str) -> String {
         rest = &rest[at..];
         let ends = |c: char| c.is_whitespace() || matches!(c, '"' | '\'' | '<' | '>');
         let url = &rest[..rest.find(ends).unwrap_or(rest.len())];
-        // To the last sign of its kind: a password may hold a slash.
+        // Up to the last `@`: a password may contain a slash.
         if let Some(sign) = url.rfind('@') {
             out.push_str(GONE);
             rest = &rest[sign..];
@@ -129,7 +129,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_json_stays_json() {
+    fn redacted_json_keeps_its_structure() {
         let value = serde_json::json!({
             "name": "web", "spec": {"userData": "x", "vcpus": 1}, "said": ["see https://u:p@h/", "nct.a.b"],
         });
@@ -140,7 +140,7 @@ mod tests {
     }
 
     #[test]
-    fn secrets_go_and_the_rest_stays() {
+    fn only_secrets_are_redacted() {
         for (text, expected) in [
             ("host h1 is lost\n", "host h1 is lost\n"),
             ("\"userData\": \"#cloud-config\\npassword: x\",\n", "\"userData\": [redacted]\n"),

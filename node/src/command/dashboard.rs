@@ -1,5 +1,5 @@
-//! `novacron dashboard`: the dashboard on the operator's own machine. The browser speaks to this command, and this to whichever
-//! node is up. It checks the nodes' certificate as all commands do, so the browser has nothing to trust.
+//! `novacron dashboard`: a local proxy from the browser to any reachable node. The proxy verifies the nodes'
+//! certificates, so the browser need not trust the cluster's CA.
 
 use std::{net::Ipv4Addr, process::Stdio, sync::Arc, time::Duration};
 
@@ -18,9 +18,9 @@ use http::{
 use hyper_util::rt::TokioIo;
 use tokio::net::TcpListener;
 
-/// How long a node that does not answer is waited for.
+/// Timeout for reaching a node.
 const SILENCE_MAX: Duration = Duration::from_secs(5);
-/// Longer than any call waits for something to happen.
+/// Timeout of a forwarded request; longer than any long poll.
 const PATIENCE: Duration = Duration::from_secs(90);
 
 #[derive(clap::Args)]
@@ -33,11 +33,11 @@ pub(super) struct Dashboard {
     port: u16,
 }
 
-/// What requests are passed on with.
+/// The state of the proxy.
 struct Proxy {
     client: Client,
     common: cli::Common,
-    /// What browsers call this machine, with the port.
+    /// Accepted values of the `Host` header.
     hosts: [String; 2],
 }
 
@@ -65,7 +65,7 @@ pub(super) async fn run(options: Dashboard, common: &cli::Common) -> Result<()> 
     axum::serve(listener, router).await.context("the dashboard cannot be served")
 }
 
-/// Opens the browser. Whoever has none has the address.
+/// Opens the browser. If that fails, the user has the printed address.
 fn open(address: &str) {
     let mut browser = std::process::Command::new("xdg-open");
     let browser = browser.arg(address).stdin(Stdio::null()).stdout(Stdio::null());
@@ -77,7 +77,7 @@ fn open(address: &str) {
 async fn pass_on(State(proxy): State<Arc<Proxy>>, request: Request) -> Response {
     const BODY_BYTES_MAX: usize = 1 << 20;
     let (mut parts, body) = request.into_parts();
-    // The name of another page's server may lead here too.
+    // Prevents DNS rebinding: another site's name may resolve to this address.
     let host = parts.headers.get(HOST).and_then(|host| host.to_str().ok()).unwrap_or_default();
     if !proxy.hosts.iter().any(|own| own == host) {
         return refuse(StatusCode::FORBIDDEN, "this address is not for pages of others");
@@ -106,7 +106,7 @@ async fn pass_on(State(proxy): State<Arc<Proxy>>, request: Request) -> Response 
     }
 }
 
-/// Joins a browser's websocket with one at the node that answered last: it has given the ticket for it.
+/// Proxies a websocket to the node that responded last, which issued its ticket.
 async fn join(proxy: &Proxy, mut request: Request) -> Response {
     let browser = hyper::upgrade::on(&mut request);
     let (parts, _) = request.into_parts();
@@ -134,7 +134,8 @@ async fn join(proxy: &Proxy, mut request: Request) -> Response {
     head.into_response()
 }
 
-/// Takes off what is about the connection to the browser. A page of this address is one of the node's own to the node.
+/// Removes hop-by-hop headers. Removes the proxy's own `Origin` too, so that the node treats the request as
+/// same-origin.
 fn take_off(headers: &mut HeaderMap, own: &str) {
     let others =
         [HeaderName::from_static("keep-alive"), HeaderName::from_static("proxy-connection")];
@@ -146,13 +147,13 @@ fn take_off(headers: &mut HeaderMap, own: &str) {
     }
 }
 
-/// Whether the cluster recognises the change if it comes again.
+/// Whether the body has a request id, which makes a retry safe.
 fn has_id(body: &Bytes) -> bool {
     let message = serde_json::from_slice::<serde_json::Value>(body).unwrap_or_default();
     message["mutation"]["requestId"].is_string()
 }
 
-/// As the API refuses.
+/// Builds an error in the API's format.
 fn refuse(status: StatusCode, message: &str) -> Response {
     let body = serde_json::json!({"code": 14, "message": message, "details": []});
     (status, axum::Json(body)).into_response()

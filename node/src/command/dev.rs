@@ -40,7 +40,7 @@ pub(super) async fn run(options: Dev) -> Result<()> {
     let directory = match options.directory {
         Some(directory) => directory,
         None => {
-            // Nobody else has prepared it, or looks into it.
+            // Fails if the directory exists, and keeps other users out.
             let made = std::fs::DirBuilder::new().mode(0o700).create(&temporary);
             made.with_context(|| format!("cannot create {}", temporary.display()))?;
             temporary.clone()
@@ -93,7 +93,7 @@ pub(super) async fn run(options: Dev) -> Result<()> {
     Ok(())
 }
 
-/// Where this program is, if a shell does not find it by its name.
+/// Returns this program's directory if `novacron` is not in `PATH`.
 fn unknown_directory() -> Option<PathBuf> {
     let path = std::env::var_os("PATH").unwrap_or_default();
     let is_known = std::env::split_paths(&path).any(|it| it.join("novacron").is_file());

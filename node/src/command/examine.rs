@@ -1,4 +1,4 @@
-//! `novacron config check`, `doctor` and `debug bundle`: a machine is looked over, and nothing is changed.
+//! `novacron config check`, `doctor` and `debug bundle`: read-only checks of a machine.
 
 use std::path::{Path, PathBuf};
 
@@ -56,7 +56,7 @@ pub(super) async fn doctor(file: &ConfigFile, common: &cli::Common) -> Result<()
 }
 
 pub(super) async fn bundle(file: &ConfigFile, out: &Path, common: &cli::Common) -> Result<()> {
-    // Without a configuration there is still much to gather.
+    // A bundle is useful even without a configuration.
     let file = file.find().unwrap_or_else(|_| location::SYSTEM.into());
     let parts = bundle::gather(&file, common).await;
     bundle::write(&parts, out)?;

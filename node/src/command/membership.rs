@@ -1,4 +1,4 @@
-//! `novacron init` and `join`: how a machine comes to a cluster.
+//! `novacron init` and `join`: make this machine a node of a cluster.
 
 use std::path::{Path, PathBuf};
 
@@ -107,12 +107,13 @@ pub(super) async fn init(options: Init) -> Result<()> {
     } else {
         println!("Manage the cluster:      novacron cluster status");
     }
-    // People have all of it by now. What stayed would let a later `init` begin anew, over a cluster that is in use.
+    // The user has all secrets now. If the saved copy stayed, a later `init` could start over on a cluster that is in
+    // use.
     founding::finish(&data)?;
     started
 }
 
-/// Founds the cluster, or has it go on, and writes the access file. What an interrupted try has done is not done again.
+/// Creates or restores the cluster, and writes the access file. Skips the steps that an interrupted attempt completed.
 async fn found(
     prepared: &MachineSetup,
     access_out: &Path,
@@ -164,7 +165,7 @@ async fn begin(
     let mut expect = expect.collect::<Result<Vec<_>, _>>()?;
     if config.is_drafted {
         make_above(access_out)?;
-        // Nobody has said who comes next.
+        // No further nodes are named, so create a token that any name can use.
         expect.push(None);
     }
     match restore {
@@ -176,7 +177,7 @@ async fn begin(
     }
 }
 
-/// Has systemd run the node if it is to be a service; else says how it is started.
+/// Starts the systemd service, or prints how to start the node by hand.
 async fn start(prepared: &MachineSetup) -> Result<()> {
     if !prepared.is_service {
         println!("Start this node:         {}", prepared.run_command());
@@ -195,7 +196,7 @@ async fn start(prepared: &MachineSetup) -> Result<()> {
     })
 }
 
-/// Writes a file that nobody else may read.
+/// Writes a file with mode 0600.
 pub(super) fn write_secret(path: &Path, text: &str) -> Result<()> {
     put(path, 0o600, text).with_context(|| format!("cannot write {}", path.display()))
 }
@@ -232,7 +233,7 @@ fn explain_access() {
     );
 }
 
-/// Enters the cluster that a token is of, unless somebody presses Ctrl-C while it does not answer.
+/// Joins the token's cluster. Ctrl-C cancels the wait.
 async fn enter(config: &Config, token: &str) -> Result<Name> {
     let setup = setup(config);
     tokio::select! {
@@ -252,7 +253,7 @@ mod tests {
     use super::*;
 
     #[tokio::test(flavor = "multi_thread")]
-    async fn who_was_interrupted_goes_on() {
+    async fn interrupted_init_resumes() {
         let directory = tempfile::tempdir().unwrap();
         let [data, file, access] =
             ["data", "cluster.toml", "access.json"].map(|name| directory.path().join(name));
@@ -271,10 +272,10 @@ mod tests {
 
         let nowhere = directory.path().join("nowhere/access.json");
         assert!(again(&nowhere).await.unwrap_err().contains("cannot write"));
-        // The cluster is there, and nobody has its credential yet. Whatever is interrupted from now on, it stays.
+        // The cluster exists, but its credential was not delivered. Each further attempt returns the same one.
         let first = again(&access).await.unwrap();
         assert_eq!((again(&access).await.unwrap(), first.1.len()), (first.clone(), 1));
-        // Half a node is none.
+        // An incomplete node is set up again from scratch.
         std::fs::remove_file(data.join("identity/node.json")).unwrap();
         std::fs::remove_file(&access).unwrap();
         let second = again(&access).await.unwrap();

@@ -1,4 +1,4 @@
-//! `novacron node …`: this machine as a node that does not run.
+//! `novacron node …`: maintenance of this machine's node, mostly while it is stopped.
 
 use std::path::{Path, PathBuf};
 
@@ -135,7 +135,7 @@ async fn recover(file: &ConfigFile, lost: &[String], yes: bool) -> Result<()> {
     let unnamed: Vec<_> = survivor.others.iter().filter(|name| !named(name)).collect();
     let is_strange =
         |lost: &&String| survivor.others.iter().all(|name| name.as_str() != lost.as_str());
-    // An interrupted recovery has removed all others already, and is done again.
+    // An interrupted recovery has already removed the other nodes, so accept any names.
     if !survivor.others.is_empty()
         && let Some(stranger) = lost.iter().find(is_strange)
     {

@@ -1,4 +1,4 @@
-//! What systemd is told of this node. Where something else has started it, nobody is told.
+//! Notifies systemd of the node's state (`sd_notify`). Does nothing without `NOTIFY_SOCKET`.
 
 use std::{
     ffi::OsStr,
@@ -13,9 +13,9 @@ use std::{
     time::Duration,
 };
 
-/// It takes requests.
+/// The node accepts requests.
 pub(super) const READY: &str = "READY=1";
-/// It has begun to stop.
+/// The node is shutting down.
 pub(super) const STOPPING: &str = "STOPPING=1";
 
 pub(super) fn tell(state: &str) {
@@ -25,7 +25,7 @@ pub(super) fn tell(state: &str) {
     }
 }
 
-/// To a path, or to a name that begins with `@` and lies in no file system.
+/// `socket` is a path, or an abstract name if it starts with `@`.
 fn send(socket: &OsStr, state: &str) -> io::Result<()> {
     const PATIENCE: Duration = Duration::from_secs(1);
     let address = match socket.as_bytes() {
@@ -42,7 +42,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn systemd_hears_at_a_path_and_at_an_abstract_name() {
+    fn notifications_reach_paths_and_abstract_sockets() {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("notify");
         let name = format!("novacron-test-{}", std::process::id());

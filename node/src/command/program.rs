@@ -1,4 +1,4 @@
-//! What the program tells of itself: its version, completion scripts, manual pages.
+//! `novacron version`, `completion` and `man`.
 
 use std::path::Path;
 

@@ -1,4 +1,4 @@
-//! `novacron run`: a node in the foreground, until it is told to stop.
+//! `novacron run`: runs a node in the foreground until it gets a signal.
 
 use std::{process::Stdio, sync::Arc, time::Duration};
 
@@ -65,14 +65,14 @@ pub(super) async fn run(file: &ConfigFile) -> Result<()> {
         Ok(()) => daemon.leave(Leave::Node).await,
         Err(_) => daemon.stop().await,
     }
-    // What waits still goes to the collector.
+    // Flush pending spans.
     let _ = tokio::task::spawn_blocking(telemetry::trace::stop).await;
     end
 }
 
-/// The log's files.
+/// Returns the options of the write-ahead log.
 fn wal() -> WalOptions {
-    // A release has no such policy.
+    // Release builds lack this sync policy.
     #[cfg(debug_assertions)]
     if raft_store::InjectedBug::NeverSyncs.is_active() {
         return WalOptions { sync: raft_store::SyncPolicy::NeverForTests, ..WalOptions::default() };
@@ -80,9 +80,10 @@ fn wal() -> WalOptions {
     WalOptions::default()
 }
 
-/// Whether this machine is being shut down or rebooted, as `systemctl` says. Where there is none, nobody does.
+/// Whether `systemctl` reports that the machine is shutting down or rebooting. False without systemd.
 async fn machine_goes_down(mut systemctl: Command) -> bool {
-    // systemd is busy just then, and without its answer guests are not shut down. The unit has 120 s.
+    // systemd is slow during a shutdown, and without its response guests are not shut down. The unit's stop timeout is
+    // 120 s.
     const PATIENCE: Duration = Duration::from_secs(20);
     systemctl.arg("is-system-running").stdin(Stdio::null()).kill_on_drop(true);
     match tokio::time::timeout(PATIENCE, systemctl.output()).await {
@@ -91,7 +92,7 @@ async fn machine_goes_down(mut systemctl: Command) -> bool {
     }
 }
 
-/// Waits until the process is told to stop; the answer is by which signal.
+/// Waits for SIGTERM or SIGINT, and returns the signal's name.
 pub(super) async fn stop_signal() -> Result<&'static str> {
     use tokio::signal::unix::{SignalKind, signal};
     let (mut term, mut int) = (signal(SignalKind::terminate())?, signal(SignalKind::interrupt())?);
@@ -106,7 +107,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn systemd_says_whether_the_machine_goes_down() {
+    async fn machine_shutdown_is_detected_through_systemctl() {
         for (says, goes_down) in [("stopping", true), ("running", false), ("degraded", false)] {
             let mut systemctl = Command::new("sh");
             let script = format!("test $0 = is-system-running && echo {says}; exit 1");

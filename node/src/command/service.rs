@@ -1,4 +1,4 @@
-//! The node as a service of systemd.
+//! The node's systemd service.
 
 use std::{path::Path, process::Stdio, time::Duration};
 
@@ -13,7 +13,7 @@ pub(super) async fn is_installed() -> bool {
     has_unit(NODE).await
 }
 
-/// The same of the unit that guards hosts.
+/// Whether systemd runs on this machine and knows the guard's unit.
 pub(super) async fn can_guard() -> bool {
     has_unit("novacron-guard@.service").await
 }
@@ -22,8 +22,7 @@ async fn has_unit(unit: &str) -> bool {
     Path::new("/run/systemd/system").is_dir() && systemctl(&["cat", unit]).await.is_ok()
 }
 
-/// Starts the guards that the configuration names and then the node, now and whenever the machine boots, and waits
-/// until the node answers.
+/// Enables and starts the configured guards and then the node, and waits until the node responds.
 pub(super) async fn start(config: &Config) -> Result<()> {
     const PATIENCE: Duration = Duration::from_secs(60);
     for host in config.host.iter().filter(|host| host.guard.is_some()) {

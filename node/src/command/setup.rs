@@ -1,4 +1,4 @@
-//! What a machine is set up with: its configuration, or one that is made for it.
+//! Reads or generates the configuration for `init` and `join`.
 
 use std::{
     io::{self, Write},
@@ -39,7 +39,7 @@ pub(super) struct MachineOptions {
     driver: Option<Driver>,
 }
 
-/// Under which heading `--help` has these options.
+/// The `--help` heading of these options.
 pub(super) const NEW: &str = "Options for a machine without a configuration file";
 
 #[derive(Clone, Copy, ValueEnum)]
@@ -52,31 +52,29 @@ enum Driver {
     None,
 }
 
-/// A machine that can be set up.
+/// A machine that has a configuration and has passed the checks.
 pub(super) struct MachineSetup {
-    /// Its configuration.
     pub(super) config: Config,
-    /// Where that lies.
+    /// The configuration's path.
     pub(super) file: PathBuf,
-    /// Whether it was made just now.
+    /// Whether this run generated the file.
     pub(super) is_new: bool,
     /// Whether the node is to run as a service.
     pub(super) is_service: bool,
-    /// Why there is no host, when nobody asked for none.
+    /// Why no hypervisor was detected, unless `--driver` was given.
     pub(super) no_host: Option<String>,
 }
 
 /// How the machine's address is found when `--address` is not given.
 pub(super) enum Reached<'a> {
-    /// From anywhere.
+    /// The address of the default route.
     ByDefaultRoute,
-    /// From the cluster that this token is of.
+    /// The address that reaches this join token's cluster.
     FromCluster(&'a str),
 }
 
 impl MachineSetup {
-    /// Reads the configuration, or makes one where there is none; and looks whether the machine can be a node with it.
-    /// What is made is written.
+    /// Reads the configuration, or generates and writes one, and checks that the machine can be a node.
     pub(super) async fn prepare(
         file: &ConfigFile,
         machine: &MachineOptions,
@@ -102,17 +100,17 @@ impl MachineSetup {
         Ok(MachineSetup { config, file, is_new, is_service, no_host })
     }
 
-    /// What was written is removed when nothing came of it: the next try begins anew.
+    /// Removes the generated configuration after a failure, so that the next attempt starts over.
     pub(super) fn undo(&self) {
         let data = &self.config.node.data_directory;
-        // Without a configuration, what is left of a node could be neither run nor reset.
+        // Keep it if there is node data: running or resetting the node needs it.
         let is_node = files::is_set_up(data) || data.join("marker").exists();
         if self.is_new && !is_node {
             let _ = std::fs::remove_file(&self.file);
         }
     }
 
-    /// The cluster's name is known only now.
+    /// Writes the cluster's name, known only after a join or restore, into a generated configuration.
     pub(super) fn call_cluster(&self, name: &Name) -> Result<()> {
         let before = &self.config.cluster.name;
         if !self.config.is_drafted || before.get_ref() == name.as_str() {
@@ -121,22 +119,22 @@ impl MachineSetup {
         let write = || {
             let mut text = cli::read_text(&self.file)?;
             text.replace_range(before.span(), &format!("\"{name}\""));
-            // The node belongs to the cluster by now: on a full disk the first text stays.
+            // The node is a member by now, so write atomically: a full disk must leave the old text.
             put(&self.file, 0o644, &text)
         };
         write().with_context(|| format!("cannot write {}", self.file.display()))
     }
 
-    /// How the node is started by hand.
+    /// Returns the command that starts the node by hand.
     pub(super) fn run_command(&self) -> String {
-        // It is not looked for elsewhere.
+        // The node would not find the file at another path.
         if self.config.is_drafted && self.file != Path::new(location::SYSTEM) {
             return format!("novacron run --config {}", self.file.display());
         }
         "novacron run".to_owned()
     }
 
-    /// Says what was made of the machine. Whoever wrote the configuration knows.
+    /// Prints a summary of the configuration, if it was generated.
     pub(super) fn describe(&self) {
         let Config { node, host, is_drafted, .. } = &self.config;
         if !is_drafted {
@@ -165,7 +163,7 @@ impl MachineSetup {
     }
 }
 
-/// The configuration that is there. A machine that is set up with it has passed its checks.
+/// Reads an existing configuration. The machine is checked only if it is not set up yet.
 async fn read(file: &Path, machine: &MachineOptions, cluster: Option<&Name>) -> Result<Config> {
     let config = Config::read_for_setup(file)?;
     let other_name = cluster.is_some_and(|name| name.as_str() != config.cluster.name.get_ref());
@@ -178,7 +176,7 @@ async fn read(file: &Path, machine: &MachineOptions, cluster: Option<&Name>) -> 
     Ok(config)
 }
 
-/// A new configuration, which is written.
+/// Generates, checks and writes a configuration.
 async fn make(
     file: &Path,
     machine: &MachineOptions,
@@ -201,7 +199,7 @@ async fn is_services(file: &Path) -> bool {
 }
 
 impl MachineOptions {
-    /// An option that says otherwise than the configuration.
+    /// Returns the first option that contradicts the configuration.
     fn contradicts(&self, config: &Config) -> Option<&'static str> {
         let MachineOptions { node, address, port, driver } = self;
         let api = config.node.api_address.get_ref().parse::<SocketAddr>().ok();
@@ -254,7 +252,7 @@ impl MachineOptions {
     }
 }
 
-/// Makes the data directory, and says what else keeps this machine from becoming a node.
+/// Creates the data directory, and fails if a check prevents this machine from becoming a node.
 async fn refuse(config: &Config, hint: &str) -> Result<()> {
     data_directory::prepare(config).with_context(|| {
         format!("cannot create {}; run this command as root", config.node.data_directory.display())
@@ -266,7 +264,7 @@ async fn refuse(config: &Config, hint: &str) -> Result<()> {
     Ok(())
 }
 
-/// Writes a file as a whole: half a file would be in the way of the next try.
+/// Writes a file atomically. A partial file would block the next attempt.
 pub(super) fn put(path: &Path, mode: u32, text: &str) -> io::Result<()> {
     let mut part = path.as_os_str().to_owned();
     part.push(format!(".{}", std::process::id()));
@@ -279,7 +277,7 @@ pub(super) fn put(path: &Path, mode: u32, text: &str) -> io::Result<()> {
         .inspect_err(|_| drop(std::fs::remove_file(part)))
 }
 
-/// Makes the directory that a file is to lie in.
+/// Creates a file's parent directories.
 pub(super) fn make_above(path: &Path) -> Result<()> {
     let above = path.parent().unwrap_or(Path::new("/"));
     std::fs::create_dir_all(above)
@@ -322,7 +320,7 @@ mod tests {
     }
 
     #[test]
-    fn a_cluster_that_is_known_late_gets_its_name() {
+    fn cluster_name_is_written_into_a_generated_configuration() {
         let directory = tempfile::tempdir().unwrap();
         let file = directory.path().join("cluster.toml");
         put(&file, 0o644, &draft()).unwrap();

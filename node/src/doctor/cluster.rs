@@ -81,7 +81,7 @@ fn hosts(cluster: &v1::Cluster) -> Finding {
     Finding::good("cluster.hosts", found)
 }
 
-/// Only the leader knows; what is as it should be is not told node by node.
+/// Reports a node that is unreachable, behind or short of disk space. Only the leader knows the first two.
 fn lag(node: &v1::Node) -> Vec<Finding> {
     let check = format!("node.{}", node.name);
     let mut findings = Vec::new();
@@ -108,7 +108,7 @@ fn lag(node: &v1::Node) -> Vec<Finding> {
     findings
 }
 
-/// Hosts that nobody drives, though a node has them in its configuration.
+/// Reports hosts that a node has in its configuration but does not drive.
 fn not_taken_up(node: &v1::Node) -> Vec<Finding> {
     let hosts = node.hosts_not_taken_up.iter().map(|(host, why)| {
         let found = format!("{} does not drive it: {why}", node.name);
@@ -154,8 +154,8 @@ async fn stuck(client: &Client) -> Option<Finding> {
     })
 }
 
-/// Providers that refuse their credentials or are on hold. An older cluster has none, and a credential for one project
-/// sees none.
+/// Reports providers that refuse their credentials or are on hold. An error is ignored: an older cluster lacks the
+/// call, and a project's credential may not use it.
 async fn providers(client: &Client) -> Vec<Finding> {
     let request = v1::ListProvidersRequest::default();
     let asked = client.call(request, async |channel, request| {
@@ -164,7 +164,7 @@ async fn providers(client: &Client) -> Vec<Finding> {
     let Ok(answer) = asked.await else { return Vec::new() };
     let unusable = answer.providers.iter().filter(|provider| provider.status != "ready");
     let findings = unusable.map(|provider| {
-        // What to do comes last.
+        // The message ends with the remedy.
         let parts = provider.message.rsplit_once("; ");
         let (found, remedy) =
             parts.unwrap_or((provider.message.as_str(), "see `novacron provider list`"));
@@ -173,7 +173,7 @@ async fn providers(client: &Client) -> Vec<Finding> {
     findings.collect()
 }
 
-/// Secrets that nobody can use before a person has the recovery key. Only admins are told.
+/// Reports secrets that are locked until the recovery key is entered. Needs an admin credential.
 async fn secrets(client: &Client) -> Option<Finding> {
     let asked = client.call(v1::GetDataKeyRequest::default(), async |channel, request| {
         SecretsClient::new(channel).get_data_key(request).await
@@ -186,7 +186,7 @@ async fn secrets(client: &Client) -> Option<Finding> {
     })
 }
 
-/// How far this machine's clock is from that of the node that answers, which says its own to the second.
+/// Compares this machine's clock with a node's `Date` header, which has a resolution of 1 s.
 async fn clock(client: &Client) -> Option<Finding> {
     const CHECK: &str = "clock";
     let asked = client.call(v1::GetVersionRequest {}, async |channel, request| {

@@ -1,4 +1,4 @@
-//! The disk that the data lies on: does it keep what it says it has, how fast, and how full is it?
+//! Checks the data directory's disk: durability, sync latency and free space.
 
 use std::{
     fs::File,
@@ -12,7 +12,7 @@ use cli::{Finding, Verdict};
 
 use super::grade;
 
-/// What `statfs` calls file systems that nothing survives in, or that promise little.
+/// `statfs` magic numbers of volatile or unsuitable file systems.
 const TMPFS: i64 = 0x0102_1994;
 const RAMFS: i64 = 0x8584_58F6;
 const NFS: i64 = 0x6969;
@@ -30,9 +30,9 @@ pub(super) fn examine(data: &Path) -> Vec<Finding> {
     findings
 }
 
-/// The directory itself, or what it will be made in: before `init` it is not there.
+/// Returns the directory or, before `init`, its nearest existing ancestor.
 fn place(data: &Path) -> &Path {
-    // A path without a beginning is in this directory.
+    // A relative path falls back to the working directory.
     data.ancestors().find(|place| place.exists()).unwrap_or(Path::new("."))
 }
 
@@ -93,7 +93,7 @@ fn room(place: &Path) -> Finding {
             return Finding::bad("disk.room", error.to_string(), "repair the file system");
         }
     };
-    // As the node will report it: the cluster decides by that.
+    // The same calculation as in the node's report, on which the cluster's limit is based.
     let percent = actors::used_percent(place);
     let free_gib = (disk.f_bavail * disk.f_frsize) >> 30;
     let found = format!("{percent} % used, {free_gib} GiB free");
@@ -105,7 +105,7 @@ fn room(place: &Path) -> Finding {
     }
 }
 
-/// Writes into a file that has its size and syncs, as the log does.
+/// Measures syncs of a preallocated file, which is how the log writes.
 fn syncs(place: &Path) -> Finding {
     const CHECK: &str = "disk.sync";
     let mut took = match measure(place) {
@@ -140,7 +140,7 @@ fn measure(place: &Path) -> io::Result<Vec<Duration>> {
     const PATIENCE: Duration = Duration::from_secs(5);
     let path = place.join(format!(".novacron-doctor-{}", std::process::id()));
     let mut file = File::create_new(&path)?;
-    // Whatever comes of it, nothing is left.
+    // A closure, so that the file is removed after errors too.
     let measured = (|| {
         file.write_all(&vec![0; TIMES * BYTES])?;
         file.sync_all()?;

@@ -1,4 +1,4 @@
-//! What a host needs so that its guests run, and end in time.
+//! Checks that a host can run and fence guests.
 
 use std::{
     fs::OpenOptions,
@@ -11,7 +11,7 @@ use drivers::Ownership;
 
 use crate::config::{Config, HostSection, VirtType};
 
-/// Where libvirt's daemons listen: the one for everything, and QEMU's own.
+/// The sockets of libvirtd and virtqemud.
 pub(crate) const LIBVIRT: [&str; 2] = ["/run/libvirt/libvirt-sock", "/run/libvirt/virtqemud-sock"];
 
 /// The connection to the system's own libvirt.
@@ -51,7 +51,7 @@ pub(super) fn examine(config: &Config, host: &HostSection) -> Vec<Finding> {
     findings
 }
 
-/// Without these no guest ever runs.
+/// Checks the prerequisites for running any guest.
 pub(super) fn needs(config: &Config, host: &HostSection) -> Vec<Finding> {
     let check = |what: &str| format!("host.{}.{what}", host.name.get_ref());
     if host.driver.get_ref() == "simulator" {
@@ -71,7 +71,7 @@ pub(super) fn needs(config: &Config, host: &HostSection) -> Vec<Finding> {
     findings
 }
 
-/// Whether the disks are those of this host; nothing before somebody has taken them up.
+/// Checks that the disks belong to this host. `None` if they have no owner yet.
 fn owner(check: &str, data: &Path, host: &HostSection) -> Option<Finding> {
     let name = host.name.get_ref();
     let node = crate::files::Files::load(data).ok()?.node;
@@ -123,7 +123,7 @@ fn kvm(check: &str) -> Finding {
 }
 
 fn hypervisor(check: &str, host: &HostSection) -> Finding {
-    // Another machine's, or one with a socket of its own, is for its driver to reach.
+    // Only the driver can reach a remote libvirt, or one with another socket.
     if host.uri != SYSTEM_LIBVIRT {
         return Finding::skipped(
             check,
@@ -147,11 +147,11 @@ fn hypervisor(check: &str, host: &HostSection) -> Finding {
     )
 }
 
-/// QEMU is not root where its daemon is the system's: it must get to the disks.
+/// Checks that QEMU, which the system's libvirt runs as its own user, can reach the disks.
 fn passage(check: &str, data: &Path, host: &HostSection) -> Option<Finding> {
     let is_systems = host.uri == SYSTEM_LIBVIRT;
     let Ok(metadata) = data.metadata() else {
-        // A node that makes it makes it for itself alone.
+        // The node would create it with mode 0700.
         return is_systems.then(|| {
             let found =
                 format!("{} does not exist; QEMU needs access to the disks in it", data.display());
@@ -209,7 +209,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn qemu_must_get_to_the_disks() {
+    fn data_directory_must_admit_only_qemu() {
         let directory = tempfile::tempdir().unwrap();
         let data = directory.path().join("data");
         let text = "[cluster]\nname = \"c\"\n[node]\nname = \"n1\"\ndata_directory = \"/data\"\n\

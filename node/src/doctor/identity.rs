@@ -1,4 +1,4 @@
-//! Who the node is, and how long others will believe it.
+//! Checks the node's identity and the validity of its certificate.
 
 use cli::Finding;
 
@@ -14,7 +14,7 @@ fn is_denied(error: &anyhow::Error) -> bool {
     error.chain().any(|cause| cause.downcast_ref().is_some_and(denied))
 }
 
-/// A time in the unit that says enough.
+/// Formats seconds as minutes, hours or days.
 fn span(seconds: i64) -> String {
     match seconds {
         ..7_200 => format!("{} min", seconds / 60 + 1),
@@ -23,7 +23,7 @@ fn span(seconds: i64) -> String {
     }
 }
 
-/// What to say of a certificate that begins and ends so many seconds from now.
+/// Grades a certificate by the seconds until its validity begins and ends.
 fn certificate(begins_in_s: i64, left_s: i64) -> Finding {
     let days = |seconds: i64| seconds / 86_400;
     match left_s {
@@ -111,7 +111,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_certificate_is_judged_by_its_begin_too() {
+    fn certificate_is_graded_by_start_and_end_of_validity() {
         const DAY_S: i64 = 86_400;
         for (begins_in_s, left_s, expected) in [
             (-300, 90 * DAY_S, "valid for 90 days"),

@@ -1,4 +1,4 @@
-//! Where the node listens, or will.
+//! Checks the node's listen addresses.
 
 use std::{io::ErrorKind, net::SocketAddr, time::Duration};
 
@@ -15,7 +15,7 @@ pub(super) async fn examine(config: &Config) -> Vec<Finding> {
     listeners(config, ours.as_ref())
 }
 
-/// Both ports; `ours` is the version of this node if it runs.
+/// Checks both ports. `ours` is this node's version, if it is running.
 pub(super) fn listeners(config: &Config, ours: Option<&String>) -> Vec<Finding> {
     [
         ("port.peer", "node.peer_listen", config.peer_listen()),
@@ -54,7 +54,7 @@ fn port(check: &str, field: &str, address: SocketAddr, ours: Option<&String>) ->
     }
 }
 
-/// The version of this node, when it runs and answers.
+/// Returns this node's version, if it is running and responds.
 pub async fn answers(config: &Config) -> Option<String> {
     let data = &config.node.data_directory;
     let files = files::is_set_up(data).then(|| Files::load(data).ok()).flatten()?;

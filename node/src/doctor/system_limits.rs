@@ -1,4 +1,4 @@
-//! What the operating system lets a node have.
+//! Checks the operating system's limit on open files.
 
 use cli::Finding;
 use rustix::process::{Resource, getrlimit};
@@ -10,7 +10,7 @@ const OWN_FILES: u64 = 512;
 
 pub(super) fn examine(config: &Config) -> Vec<Finding> {
     let wanted = config.api.connections as u64 + OWN_FILES;
-    // A node takes what it may have; under systemd that is what its unit says, and not what is seen here.
+    // The node raises its soft limit to the hard one. Under systemd the unit sets that, so it may differ from this one.
     let files = getrlimit(Resource::Nofile).maximum.unwrap_or(u64::MAX);
     let found = format!("a process started from here may have {files} open files");
     vec![if files < wanted {

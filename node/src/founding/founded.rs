@@ -1,4 +1,4 @@
-//! What a machine's setup leaves to people, and in the data directory until they have it.
+//! The secrets that `init` hands to the user. They stay in the data directory until the user has them.
 
 use std::path::{Path, PathBuf};
 
@@ -9,11 +9,10 @@ use serde::{Deserialize, Serialize};
 use super::joining::JOINING;
 use crate::files;
 
-/// A backup's file, and the epoch that somebody gave.
+/// A backup's path, and the `--epoch` if one was given.
 pub(super) type Restored = (PathBuf, Option<u16>);
 
-/// What a founding leaves to people. It lies in the data directory too until the machine's setup is
-/// [finished](finish).
+/// The result of `init`. It is also saved in the data directory until the setup is [finished](finish).
 #[derive(Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Founded {
@@ -27,18 +26,18 @@ pub struct Founded {
     pub tokens: Vec<(Option<Name>, String)>,
     /// When the tokens expire, Unix milliseconds.
     pub tokens_expire_wall_ms: u64,
-    /// The backup that the cluster goes on from, and the epoch that was asked for.
+    /// The backup's path and requested epoch, if the cluster was restored.
     pub restored: Option<Restored>,
 }
 
-/// Where it lies in the data directory.
+/// Its file name in the data directory.
 pub(super) const FOUNDED: &str = "founded.json";
 
 impl Founded {
-    /// What there is of a founding that was interrupted before people had it. Tokens that have expired are left out.
+    /// Reads the saved result of an interrupted `init`, if there is one. Expired tokens are omitted.
     ///
     /// # Errors
-    /// When it cannot be read.
+    /// If it cannot be read.
     pub fn left_in(data: &Path) -> Result<Option<Founded>> {
         let file = data.join(FOUNDED);
         if !files::is_set_up(data) || !file.exists() {
@@ -55,11 +54,10 @@ impl Founded {
     }
 }
 
-/// A machine is set up, and people have what they need of that. Until then `found` and `join` leave in its data
-/// directory what it takes to go on after an interruption.
+/// Removes the files with which `found` and `join` resume after an interruption. Call it once the user has the results.
 ///
 /// # Errors
-/// When that cannot be removed.
+/// If they cannot be removed.
 pub fn finish(data: &Path) -> Result<()> {
     remove(&data.join(FOUNDED))?;
     remove(&data.join(JOINING))

@@ -1,4 +1,4 @@
-//! A node enters a cluster.
+//! Joins a node to a cluster.
 
 use std::{net::IpAddr, path::Path, time::Duration};
 
@@ -15,16 +15,16 @@ use crate::{
     first_contact, hosts,
 };
 
-/// What a machine joins with, in its data directory. It is kept until the setup is [finished](super::finish): when the
-/// answer is lost, the same key gets the same answer.
+/// The subdirectory with the key and store id for joining. It is kept until the setup is [finished](super::finish), so
+/// that a retry after a lost response uses the same key and gets the same result.
 pub(super) const JOINING: &str = "joining";
 
-/// Enters the cluster that a token is of: afterwards the node can be run. One that was interrupted after it had entered
-/// is where it was.
+/// Joins the token's cluster, so that the node can be run, and returns the cluster's name. Repeating a join that was
+/// interrupted after it had succeeded changes nothing.
 ///
 /// # Errors
-/// A sentence that names the cause: the token is malformed, unknown, used, expired or for another
-/// name; nobody is reached; somebody else answers; the clocks differ.
+/// If the token is malformed, unknown, used, expired or for another name; if no node is reachable or another cluster
+/// responds; or if the clocks differ.
 pub async fn join(setup: &Setup<'_>, token: &str) -> Result<Name> {
     let token = JoinSecret::parse(token).map_err(anyhow::Error::msg)?;
     if files::is_set_up(setup.directory) {
@@ -45,7 +45,7 @@ pub async fn join(setup: &Setup<'_>, token: &str) -> Result<Name> {
     for address in &token.addresses {
         match ask(setup, &token, address, &request, store_id).await {
             Ok(joined) => return finish(setup, &joined, store_id, &key_pem),
-            // A node that answered has the last word: all of them have the same state.
+            // A refusal is final: all nodes have the same state.
             Err(Failure::Refused(why)) => bail!("{address} refuses: {why}"),
             Err(Failure::Unreachable(why)) => failures.push(format!("  {address}: {why}")),
         }
@@ -53,10 +53,10 @@ pub async fn join(setup: &Setup<'_>, token: &str) -> Result<Name> {
     Err(unanswered(&failures))
 }
 
-/// The address of this machine from which it reaches the cluster that a token is of.
+/// Returns the local address from which this machine reaches the token's cluster.
 ///
 /// # Errors
-/// When the text is no token, or nobody takes a connection.
+/// If the token is malformed, or no node accepts a connection.
 pub async fn way_to_cluster(token: &str) -> Result<IpAddr> {
     const PATIENCE: Duration = Duration::from_secs(5);
     let token = JoinSecret::parse(token).map_err(anyhow::Error::msg)?;
@@ -159,7 +159,7 @@ fn finish(
     Ok(node_file.cluster_name)
 }
 
-/// The key with which this directory joins.
+/// Returns the saved signing request and key, creating them on first use.
 fn kept_request(data: &Path) -> Result<(String, String)> {
     let kept = |name: &str| data.join(JOINING).join(name);
     let pair = (std::fs::read_to_string(kept("request")), std::fs::read_to_string(kept("key")));

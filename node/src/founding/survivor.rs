@@ -1,4 +1,4 @@
-//! A node goes on without the others.
+//! Recovery of a cluster from one node.
 
 use std::path::Path;
 
@@ -8,24 +8,23 @@ use raft_store::rescue::Stopped;
 
 use crate::files::Files;
 
-/// What a node knows of a cluster that has lost its majority, and what becomes of it when the node goes
-/// on alone.
+/// A stopped node from which a cluster that has lost its quorum can be recovered.
 pub struct Survivor {
     stopped: Stopped,
     node: Node,
     /// The names of the other members.
     pub others: Vec<Name>,
-    /// The VMs it knows.
+    /// Number of VMs in its state.
     pub vms: usize,
     /// The newest revision that it knows.
     pub revision: Revision,
 }
 
 impl Survivor {
-    /// Looks into the data directory of a node that does not run.
+    /// Opens the data directory of a stopped node.
     ///
     /// # Errors
-    /// When it runs, is not set up, or its data cannot be trusted.
+    /// If the node is running or not set up, or its data is damaged.
     pub fn find(data: &Path) -> Result<Survivor> {
         let files = Files::load(data)?;
         let stopped = Stopped::open(data)?;
@@ -44,10 +43,10 @@ impl Survivor {
         })
     }
 
-    /// Has the cluster go on with this node alone. Whoever is left behind is refused from here on.
+    /// Recovers the cluster with this node as its only member. The other nodes are refused from then on.
     ///
     /// # Errors
-    /// When the directory cannot be written.
+    /// If the directory cannot be written.
     pub async fn go_on_alone(self) -> Result<()> {
         self.stopped.go_on_alone(self.node).await?;
         Ok(())

@@ -1,4 +1,4 @@
-//! Which guard a host's configuration named last: one that it does not name any more must hear of that.
+//! Records each host's configured guard, so that a guard removed from the configuration can be dismissed.
 
 use std::{
     os::unix::ffi::{OsStrExt, OsStringExt},
@@ -11,7 +11,7 @@ use anyhow::{Context, Result};
 use domain::name::Name;
 use drivers::GuardProcess;
 
-/// The guard that a host had before, if `socket` is another one's. It is remembered until it was told.
+/// Returns the host's previous guard if it differs from `socket`. It stays on record until it has been dismissed.
 pub(super) fn former(
     data: &Path,
     host: &Name,
@@ -55,7 +55,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_guard_that_is_not_named_any_more_is_remembered_until_it_was_told() {
+    fn replaced_guard_is_remembered_until_dismissed() {
         let data = tempfile::tempdir().unwrap();
         let host = Name::new("h1").unwrap();
         let former = |socket: Option<&str>| {
@@ -65,7 +65,7 @@ mod tests {
         for (socket, is_former) in steps {
             assert_eq!(former(socket), is_former, "{socket:?}");
         }
-        // Nobody has told it yet.
+        // The first guard has not been dismissed yet.
         assert!(former(None));
         assert!(!former(Some("/a")));
     }

@@ -1,5 +1,4 @@
-//! What is rented from providers, what it costs, and whether they can be used. What is asked of them is counted where it is
-//! sent, in `cloud`.
+//! Metrics of providers: rented machines, cost and status. The crate `cloud` counts the requests to them.
 
 use domain::State;
 use proto::convert::provider::{condition, machines};

@@ -1,4 +1,4 @@
-//! The life of the data key: made, replaced, and unlocked under another authority.
+//! Creates and rotates the data key, and unlocks it under a new authority.
 
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use domain::{
@@ -11,15 +11,15 @@ use proto::convert::{invalid, time};
 
 use super::{DATA_KEY, SECRET, Sealer, key_for, locked, random, seal, unwrapped, wrapped};
 
-/// How recovery keys begin, so that scanners for leaked secrets know them.
+/// Prefix of recovery keys, which lets secret scanners recognise them.
 const PREFIX: &str = "ncr.";
 
 impl Sealer {
-    /// Makes a data key that replaces the one of version `replaces`, 0 for none, and its recovery key. All secrets are
-    /// sealed with it. If they cannot be opened, `discard` gives them up.
+    /// Creates a data key and its recovery key, and reseals all secrets with it. `replaces` is the current key's
+    /// version, 0 for none. With `discard`, secrets under a locked key are abandoned.
     ///
     /// # Errors
-    /// When secrets cannot be opened and are not to be given up.
+    /// If the current key is locked and `discard` is not set, or a secret is damaged.
     pub fn create_key(
         &self,
         state: &State,
@@ -44,7 +44,7 @@ impl Sealer {
         let new = key_for(data_key, SECRET);
         let (providers, issuers) = Default::default();
         let mut resealed = Resealed { seen: state.revision(), providers, issuers };
-        // What was sealed with an even older key was given up before.
+        // Secrets under an older key were discarded earlier.
         let old = state.data_key().map(|key| key.version);
         for provider in state.providers.values().filter(|row| Some(row.credentials.key) == old) {
             let id = provider.id.to_string();
@@ -63,11 +63,11 @@ impl Sealer {
         Ok(resealed)
     }
 
-    /// Wraps the data key for this node's authority, after a restore. Where it is so already, this only proves that the
-    /// recovery key is the right one.
+    /// Wraps the data key for this node's authority, after a restore. If it is unlocked already, this only verifies the
+    /// recovery key.
     ///
     /// # Errors
-    /// When it is not.
+    /// If the recovery key is wrong, or there is no data key.
     pub fn unlock(&self, state: &State, recovery_key: &str) -> Result<DataKeyCommand, Rejected> {
         let wrong = |message: &str| invalid("recovery_key", message);
         let Some(row) = state.data_key() else {
@@ -87,7 +87,7 @@ impl Sealer {
         Ok(DataKeyCommand::Wrap { version: row.version, by_authority })
     }
 
-    /// What can be done with secrets now: `missing`, `locked` or `ready`.
+    /// Returns the data key's status: `missing`, `locked` or `ready`.
     #[must_use]
     pub fn status(&self, state: &State) -> &'static str {
         match self.data_key(state) {

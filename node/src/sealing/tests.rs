@@ -1,4 +1,4 @@
-//! What is sealed can be opened where it belongs, and nowhere else.
+//! Tests of sealing, key rotation and recovery.
 
 use domain::{
     Revision, data_key::DataKeyCommand, id::ProviderId, issuer::Issuer, name::Name,
@@ -14,7 +14,7 @@ fn sealer() -> Sealer {
     Sealer::new(&Authority::create("c").unwrap())
 }
 
-/// The state after the command, which the law accepts.
+/// Returns the state that the state machine would have after the command.
 fn after(state: &State, command: DataKeyCommand) -> State {
     let (mut state, revision) = (state.clone(), Revision::ZERO);
     match command {
@@ -64,7 +64,7 @@ fn provider(state: &mut State, id: ProviderId, credentials: Sealed) {
 }
 
 #[test]
-fn a_secret_opens_only_where_it_belongs() {
+fn secret_opens_only_for_its_object_and_key() {
     let sealer = sealer();
     let (create, _) = sealer.create_key(&State::default(), 0, false).unwrap();
     let state = after(&State::default(), create);
@@ -121,7 +121,7 @@ fn another_authority_needs_the_recovery_key() {
 }
 
 #[test]
-fn a_new_key_takes_all_secrets_along() {
+fn new_key_reseals_all_secrets() {
     let sealer = sealer();
     let (create, first) = sealer.create_key(&State::default(), 0, false).unwrap();
     let mut state = after(&State::default(), create);
@@ -136,7 +136,7 @@ fn a_new_key_takes_all_secrets_along() {
     assert_eq!(sealer.open(&state, credentials, &id.to_string()).unwrap(), TEXT);
     assert!(sealer.unlock(&state, &first).is_err() && sealer.unlock(&state, &second).is_ok());
 
-    // Under another authority and without the recovery key they are lost, and in the way of nothing.
+    // Under another authority, without the recovery key, secrets are lost but do not block later rotations.
     let other = self::sealer();
     let (create, _) = other.create_key(&state, 2, true).unwrap();
     let state = after(&state, create);
@@ -147,16 +147,16 @@ fn a_new_key_takes_all_secrets_along() {
 }
 
 #[test]
-fn what_stands_for_a_secret_differs_between_clusters() {
+fn hash_of_a_secret_differs_between_clusters() {
     let (one, other) = (sealer(), sealer());
     assert_eq!(one.mark(TEXT), one.mark(TEXT));
     assert_ne!(one.mark(TEXT), one.mark(b"hunter3"));
     assert_ne!(one.mark(TEXT), other.mark(TEXT));
 }
 
-/// What one release has sealed, every later one opens. Another implementation of the same standards made these bytes.
+/// Golden bytes, made by an independent implementation. Every later release must open them.
 #[test]
-fn the_form_stays() {
+fn golden_sealed_secret_still_opens() {
     let by_recovery = hex(
         "010101010101010101010101e861641e6f88906f82b54aa60fddbbd60a30e70c346fa9edb43799d518986d9d0158081dadcce958142647f2e987ad86",
     );
@@ -177,7 +177,7 @@ fn hex(text: &str) -> Vec<u8> {
 }
 
 #[test]
-fn the_secrets_of_issuers_outlive_their_key() {
+fn new_key_reseals_secrets_of_issuers() {
     let sealer = sealer();
     let (first, _) = sealer.create_key(&State::default(), 0, false).unwrap();
     let mut state = after(&State::default(), first);
@@ -201,7 +201,7 @@ fn the_secrets_of_issuers_outlive_their_key() {
 }
 
 #[test]
-fn what_is_lent_comes_back_as_it_was() {
+fn client_token_opens_only_unaltered_and_for_its_purpose() {
     let (ours, others) = (sealer(), sealer());
     let lent = ours.lend(TEXT, "a");
     let first = if lent.starts_with('A') { 'B' } else { 'A' };

@@ -1,4 +1,4 @@
-//! What identity providers say of themselves: where they are asked for what, and the keys that they sign with.
+//! OpenID Connect discovery: the endpoints and signing keys of identity providers.
 
 use std::{
     collections::BTreeMap,
@@ -12,27 +12,25 @@ use tokio::time::Instant;
 
 use super::http;
 
-/// How old it may be.
+/// How long a configuration is cached.
 pub(super) const AGE_MAX: Duration = Duration::from_secs(3600);
-/// How old at least when there is a token whose key is not in it: whoever sends such tokens must not have it asked for all
-/// the time.
+/// Least age for a refetch because of an unknown key, so that such tokens cannot cause constant requests.
 pub(super) const AGE_MIN: Duration = Duration::from_secs(60);
-/// How long a provider that does not answer is left alone.
+/// How long a failure is cached.
 const PAUSE: Duration = Duration::from_secs(5);
 
 /// The configuration of a provider.
 #[derive(Debug, Deserialize)]
 pub(super) struct Configuration {
-    /// What it calls itself in its tokens.
+    /// The `iss` of its tokens.
     pub(super) issuer: String,
     pub(super) authorization_endpoint: String,
     pub(super) token_endpoint: String,
     jwks_uri: String,
     pub(super) device_authorization_endpoint: Option<String>,
     pub(super) userinfo_endpoint: Option<String>,
-    /// How clients show their secret.
     token_endpoint_auth_methods_supported: Option<Vec<String>>,
-    /// What `jwks_uri` has.
+    /// The keys fetched from `jwks_uri`.
     #[serde(skip)]
     pub(super) keys: Vec<Jwk>,
 }
@@ -43,7 +41,7 @@ struct Keys {
 }
 
 impl Configuration {
-    /// Asks a provider. What people type as its URL may lack the last slash of its name, or have one too many.
+    /// Fetches a provider's configuration and keys. Trailing slashes of the URL are ignored.
     pub(super) async fn read(url: &str) -> Result<Configuration, String> {
         http::check(url)?;
         let bare = url.trim_end_matches('/');
@@ -54,13 +52,13 @@ impl Configuration {
         }
         found.check()?;
         let keys: Keys = http::get(&found.jwks_uri, None).await?;
-        // It may have some for other purposes, of kinds that nobody here knows.
+        // Skip keys of unknown types.
         let known = keys.keys.into_iter().filter_map(|key| serde_json::from_value(key).ok());
         found.keys = known.collect();
         Ok(found)
     }
 
-    /// Whoever is reached by TLS names nothing that is not.
+    /// Checks the endpoints' URLs. An HTTPS issuer must have only HTTPS endpoints.
     fn check(&self) -> Result<(), String> {
         let needed = [&self.authorization_endpoint, &self.token_endpoint, &self.jwks_uri];
         let others = [&self.device_authorization_endpoint, &self.userinfo_endpoint];
@@ -73,9 +71,9 @@ impl Configuration {
         Ok(())
     }
 
-    /// Whether the client's secret belongs into the form, and not into a header.
+    /// Whether the client's secret goes in the form instead of a header.
     pub(super) fn takes_secret_in_form(&self) -> bool {
-        /// It names both ways, and its device flow is documented with the form alone.
+        /// Google advertises both methods, but documents only the form for its device flow.
         const GOOGLE: &str = "https://accounts.google.com";
         let methods = self.token_endpoint_auth_methods_supported.as_deref();
         self.issuer == GOOGLE
@@ -83,13 +81,13 @@ impl Configuration {
     }
 }
 
-/// What a provider said when it was asked, or why it did not.
+/// The time and result of the last fetch.
 type Heard = Option<(Instant, Result<Arc<Configuration>, String>)>;
 
-/// Held by whoever asks the provider.
+/// Locked during a fetch.
 type Place = Arc<tokio::sync::Mutex<Heard>>;
 
-/// The configurations that this node has, by URL.
+/// Cached configurations, by URL.
 #[derive(Default)]
 pub(super) struct Configurations(Mutex<BTreeMap<String, Place>>);
 
@@ -99,7 +97,7 @@ impl Configurations {
         all.entry(url.to_owned()).or_default().clone()
     }
 
-    /// That of a provider, at most so old. One asks, and the others wait for it.
+    /// Returns a configuration that is at most `age_max` old. Concurrent callers share one fetch.
     pub(super) async fn get(
         &self,
         url: &str,

@@ -1,4 +1,4 @@
-//! The way to identity providers: within a time, without redirects, and only to where a provider can be.
+//! The HTTP client for identity providers, with a timeout, no redirects and checked URLs.
 
 use std::time::Duration;
 
@@ -10,19 +10,19 @@ use reqwest::{
 };
 use serde::de::DeserializeOwned;
 
-/// For the whole answer: whoever signs in waits for two or three of them.
+/// Timeout for a whole response. A sign-in waits for two or three.
 const TIMEOUT: Duration = Duration::from_secs(8);
-/// The longest answer: keys and certificates of a large provider have some ten KiB.
+/// Largest response. A large provider's keys and certificates have some tens of KiB.
 const BODY_BYTES_MAX: usize = 1 << 20;
 
-/// Refuses an address where no provider can be.
+/// Refuses a URL that is not allowed for a provider.
 pub(super) fn check(url: &str) -> Result<(), String> {
-    // Who is asked names the field that is at fault.
+    // Strip the field's name; the caller adds its own.
     let field = "endpoint: ";
     check_endpoint(url).map_err(|problem| problem.to_string().replacen(field, "", 1))
 }
 
-/// An answer with its status; both success and refusal have a message.
+/// A response. Both success and error responses have a JSON body.
 pub(super) struct Answer {
     status: u16,
     body: Vec<u8>,
@@ -33,7 +33,7 @@ impl Answer {
         self.status == 200
     }
 
-    /// The message in it.
+    /// Parses the body as JSON.
     pub(super) fn read<T: DeserializeOwned>(&self) -> Result<T, String> {
         serde_json::from_slice(&self.body).map_err(|error| {
             format!("answers {} with what is not understood: {error}", self.status)
@@ -41,7 +41,7 @@ impl Answer {
     }
 }
 
-/// Asks for what is at an address, with a token if one is needed.
+/// Fetches JSON, with an optional bearer token.
 pub(super) async fn get<T: DeserializeOwned>(url: &str, token: Option<&str>) -> Result<T, String> {
     let request = client(url)?.get(url);
     let request = match token {
@@ -55,7 +55,7 @@ pub(super) async fn get<T: DeserializeOwned>(url: &str, token: Option<&str>) -> 
     answer.read().map_err(|why| format!("{url} {why}"))
 }
 
-/// Sends a form, with the name and the password of the client if it has one.
+/// Posts a form, with optional basic authentication.
 pub(super) async fn post(
     url: &str,
     form: &[(&str, &str)],
@@ -70,7 +70,7 @@ pub(super) async fn post(
     send(request).await.map_err(|why| format!("{url} {why}"))
 }
 
-/// Names and values as forms and addresses have them.
+/// Encodes pairs as `application/x-www-form-urlencoded`.
 pub(super) fn encoded(form: &[(&str, &str)]) -> String {
     let pairs = form.iter().map(|(name, value)| format!("{name}={}", escaped(value)));
     pairs.collect::<Vec<_>>().join("&")
@@ -82,7 +82,7 @@ fn escaped(text: &str) -> String {
     utf8_percent_encode(text, RESERVED).to_string()
 }
 
-/// People sign in seldom: connections are not kept.
+/// Builds a client for one request; sign-ins are too rare for connection pooling.
 fn client(url: &str) -> Result<Client, String> {
     check(url).map_err(|why| format!("{url}: {why}"))?;
     client_builder(TIMEOUT).build().map_err(|error| {

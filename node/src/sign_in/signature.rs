@@ -12,7 +12,7 @@ use ring::signature::{
     UnparsedPublicKey,
 };
 
-/// What tokens may be signed with. A secret that the issuer shares with us is no proof that it has signed.
+/// Accepted algorithms. HMAC is excluded: a shared secret does not prove that the issuer signed.
 pub(super) const ALGORITHMS: [Algorithm; 3] =
     [Algorithm::RS256, Algorithm::ES256, Algorithm::EdDSA];
 
@@ -22,9 +22,9 @@ static PROVIDER: CryptoProvider = CryptoProvider {
     key_utils: KeyUtils::new_unimplemented(),
 };
 
-/// Has tokens checked by this file.
+/// Installs this module as the JWT library's crypto provider.
 pub(super) fn install() {
-    // It may have been so already.
+    // It may be installed already.
     let _ = PROVIDER.install_default();
 }
 

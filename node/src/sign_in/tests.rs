@@ -1,4 +1,4 @@
-//! Tokens that count, and those that do not.
+//! Tests of ID token validation and of the providers' variations.
 
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use domain::{Revision, issuer::Issuer, name::Name};
@@ -23,7 +23,7 @@ use crate::clock::wall_ms;
 #[allow(dead_code, reason = "other tests need more of it")]
 mod identity;
 
-/// What an issuer signs with.
+/// An issuer's signing key.
 enum Key {
     Ec(EcdsaKeyPair),
     Ed(Ed25519KeyPair),
@@ -74,7 +74,7 @@ fn message(header: &Value, claims: &Value) -> String {
     format!("{header}.{claims}")
 }
 
-/// The claims of a token that counts, with others in place of some.
+/// Returns the claims of a valid token, with overrides.
 fn claims(others: Value) -> Value {
     let now_s = wall_ms() / 1000;
     let mut claims = json!({
@@ -87,7 +87,7 @@ fn claims(others: Value) -> Value {
     claims
 }
 
-/// Why a token does not count; empty if it does.
+/// Returns why a token is refused; empty if it is valid.
 fn refusal(token: &str, keys: &[Jwk]) -> String {
     let expected =
         Expected { issuer: "https://id.example", client_id: "novacron", nonce: Some("n") };
@@ -102,7 +102,7 @@ fn refusal(token: &str, keys: &[Jwk]) -> String {
 }
 
 #[test]
-fn a_token_counts_if_all_of_it_is_right() {
+fn token_is_accepted_only_with_valid_claims() {
     let (ec, ed) = (ec(), ed());
     let keys = [ec.published("ec"), ed.published("ed")];
     let now_s = wall_ms() / 1000;
@@ -136,7 +136,7 @@ fn a_token_counts_if_all_of_it_is_right() {
 }
 
 #[test]
-fn only_a_published_key_signs() {
+fn token_must_be_signed_by_a_published_key() {
     let (ec, other, ed) = (ec(), ec(), ed());
     let keys = [ec.published("ec"), ed.published("ed")];
     let header = |alg: &str, kid: &str| json!({"alg": alg, "kid": kid});
@@ -146,7 +146,7 @@ fn only_a_published_key_signs() {
     let (head, _) = head.split_once('.').unwrap();
     let edited = json!({"iss": "https://id.example", "sub": "1"}).to_string();
     let edited = format!("{head}.{}.{signature}", URL_SAFE_NO_PAD.encode(edited));
-    // The published key, taken for a secret that both sides share.
+    // Algorithm confusion: the public key used as an HMAC secret.
     let shared = |header: Value| {
         let Key::Ec(pair) = &ec else { panic!("it is one") };
         let message = message(&header, &claims);
@@ -176,7 +176,7 @@ fn only_a_published_key_signs() {
 }
 
 #[test]
-fn groups_are_a_claim_or_lie_in_one() {
+fn groups_are_read_from_plain_or_nested_claims() {
     let claims = json!({
         "groups": ["a", "b", 3], "one": "a", "none": {}, "realm_access": {"roles": ["c"]},
         "https://id.example/groups": ["d"],
@@ -198,7 +198,7 @@ fn groups_are_a_claim_or_lie_in_one() {
 }
 
 #[test]
-fn the_address_for_a_code_has_one_of_two_names() {
+fn verification_uri_and_url_are_both_accepted() {
     for (addresses, expected) in [
         (json!({"verification_uri": "a"}), Ok("a")),
         (json!({"verification_url": "b"}), Ok("b")),
@@ -216,7 +216,7 @@ fn the_address_for_a_code_has_one_of_two_names() {
 }
 
 #[test]
-fn a_secret_goes_where_the_provider_wants_it() {
+fn client_secret_is_sent_as_the_provider_requires() {
     let (own, google) = ("https://id.example", "https://accounts.google.com");
     for (issuer, methods, in_form) in [
         (own, json!(null), false),
@@ -233,9 +233,9 @@ fn a_secret_goes_where_the_provider_wants_it() {
     }
 }
 
-/// Signed by openssl; ring makes no such keys.
+/// Signed with openssl, because ring cannot generate RSA keys.
 #[test]
-fn rsa_signs_too() {
+fn rs256_signatures_are_verified() {
     const MODULUS: &str = "xZKEoJ4U45CW9TzHtqtyx03mXb_GG-6M58OFSxLPKnJOmEeCJqP3xsxaIyNhJVRG9X88jGg6UbWpyGwj7nnCvkqqy_\
     3mN3VQcEddS6Yqea9Ja-FXavl4Oj8lD6FJN4uHXETtsoDnd4q2V1M2UOpU3Tm9X9HVJNtoqLRP44aPoP61gDCNzYEE\
     ajiC-15p_JXmU4m-PVM7WIgFOJdR0q7_24mKYfqAdaavpnC02PdrawGqtfpoji2XsPLEJ-3FupkZB7V2JlELlCRId2\

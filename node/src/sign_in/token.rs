@@ -1,4 +1,4 @@
-//! ID tokens: who somebody is, in the words of an identity provider.
+//! Validation of ID tokens.
 
 use jsonwebtoken::{
     Algorithm, DecodingKey, Validation, decode, decode_header,
@@ -11,20 +11,20 @@ use serde_json::{Map, Value};
 use super::signature::{self, ALGORITHMS};
 use crate::clock::wall_ms;
 
-/// So far the clocks of a provider and of this node may be apart, seconds.
+/// Allowed clock skew between a provider and this node, seconds.
 const LEEWAY_S: u64 = 60;
 /// How old a token may be, seconds: it comes straight from the provider.
 const AGE_S_MAX: u64 = 600;
 
-/// What a token must say.
+/// The required values of a token's claims.
 pub(super) struct Expected<'a> {
     pub(super) issuer: &'a str,
     pub(super) client_id: &'a str,
-    /// What the sign-in began with, in a browser.
+    /// The sign-in's nonce; `None` in the device flow.
     pub(super) nonce: Option<&'a str>,
 }
 
-/// What a token says.
+/// The claims of an ID token.
 #[derive(Debug, Deserialize)]
 pub(super) struct Claims {
     pub(super) sub: String,
@@ -36,12 +36,12 @@ pub(super) struct Claims {
     pub(super) others: Map<String, Value>,
 }
 
-/// Why a token does not count.
+/// Why a token is refused.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Refusal {
     /// None of the keys has signed it; a newer one may have.
     UnknownKey,
-    /// A sentence about the token.
+    /// The problem, as words that follow "the ID token".
     Wrong(String),
 }
 
@@ -49,10 +49,10 @@ fn wrong(why: impl Into<String>) -> Refusal {
     Refusal::Wrong(why.into())
 }
 
-/// Reads a token that one of these keys has signed.
+/// Verifies a token's signature against these keys, checks its claims, and returns them.
 pub(super) fn check(token: &str, keys: &[Jwk], expected: &Expected) -> Result<Claims, Refusal> {
     signature::install();
-    // Neither `none` nor what is signed with a shared secret.
+    // Refuse `none` and HMAC algorithms.
     let algorithm = |why: String| wrong(format!("is not signed as it must be: {why}"));
     let header = decode_header(token).map_err(|error| algorithm(error.to_string()))?;
     if !ALGORITHMS.contains(&header.alg) {
@@ -66,7 +66,7 @@ pub(super) fn check(token: &str, keys: &[Jwk], expected: &Expected) -> Result<Cl
     for key in keys.filter(|key| key.family() == header.alg.family()) {
         match decode::<Claims>(token, &key, &validation(header.alg, expected)) {
             Ok(token) => return token.claims.expect(expected),
-            // Another one may have signed it where the token does not say which.
+            // Without a `kid`, try the next key.
             Err(error) if *error.kind() == ErrorKind::InvalidSignature && header.kid.is_none() => {}
             Err(error) => return Err(wrong(words(&error))),
         }
@@ -117,7 +117,8 @@ impl Claims {
         Ok(self)
     }
 
-    /// The groups in a claim. `realm_access.roles` is a claim of this name, or else a part of `realm_access`.
+    /// Returns the groups in a claim. `realm_access.roles` is the claim of that exact name or, failing that, a nested
+    /// one.
     pub(super) fn groups(claims: &Map<String, Value>, claim: &str) -> Option<Vec<String>> {
         let found = claims.get(claim).or_else(|| {
             let mut path = claim.split('.');
