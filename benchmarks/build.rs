@@ -1,4 +1,4 @@
-//! Makes the code for what is asked of etcd.
+//! Generates the gRPC client for etcd.
 
 fn main() -> Result<(), Box<dyn std::error::Error>> {
     println!("cargo:rerun-if-changed=proto/etcd.proto");

@@ -1,17 +1,17 @@
-//! What was measured, and what it is to be.
+//! Benchmark results and their targets.
 
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-/// All figures of a run, in the order in which they were taken.
+/// All results of a run, in the order in which they were measured.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Book {
     pub(crate) figures: Vec<Figure>,
 }
 
 impl Book {
-    /// Writes down figures of ours and a peer's.
+    /// Records a result with that of a baseline.
     pub(crate) fn beside(
         &mut self,
         row: u8,
@@ -25,7 +25,7 @@ impl Book {
         self.write(Figure { row, case, unit, ours, peer, beside, aim });
     }
 
-    /// Writes down figures that have nothing beside them.
+    /// Records a result without a baseline.
     pub(crate) fn alone(
         &mut self,
         row: u8,
@@ -43,39 +43,37 @@ impl Book {
     }
 }
 
-/// One figure of ours, beside that of a peer.
+/// One result for NovaCron, with that of a baseline.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Figure {
-    /// The row of the table.
+    /// The benchmark's number on the results page.
     pub(crate) row: u8,
-    /// What of it.
+    /// The case within that benchmark.
     pub(crate) case: String,
-    /// In what it is told.
     pub(crate) unit: String,
-    /// Each round's.
+    /// NovaCron's value in each round.
     pub(crate) ours: Vec<f64>,
-    /// Whose the other is.
+    /// The baseline's name, such as `etcd`.
     pub(crate) peer: String,
-    /// Each round's; empty when there is nothing beside.
+    /// The baseline's value in each round. Empty without a baseline.
     pub(crate) beside: Vec<f64>,
-    /// What it is to be.
     pub(crate) aim: Aim,
 }
 
-/// What a figure is to be.
+/// The target for a result's median.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum Aim {
-    /// It is told, and not judged.
+    /// No target; only reported.
     Told,
-    /// Ours is at least so many times the peer's.
+    /// At least this multiple of the baseline.
     TimesAtLeast(f64),
-    /// Ours is at most so many times the peer's.
+    /// At most this multiple of the baseline.
     TimesAtMost(f64),
-    /// Ours is at least so much.
+    /// At least this value.
     AtLeast(f64),
-    /// Ours is at most so much.
+    /// At most this value.
     AtMost(f64),
 }
 
@@ -108,7 +106,7 @@ impl fmt::Display for Aim {
     }
 }
 
-/// A median, and between which figures it lies.
+/// Formats values as their median and range.
 pub(crate) fn tell(figures: &[f64]) -> String {
     match (median(figures), spread(figures)) {
         (Some(median), Some((lowest, highest))) if figures.len() > 1 => {
@@ -119,7 +117,7 @@ pub(crate) fn tell(figures: &[f64]) -> String {
     }
 }
 
-/// Three digits, or all before the point.
+/// Formats a value with about three significant digits, or without decimals from 100 on.
 fn short(figure: f64) -> String {
     match figure.abs() {
         large if large >= 100.0 => format!("{figure:.0}"),
@@ -129,13 +127,13 @@ fn short(figure: f64) -> String {
 }
 
 impl Figure {
-    /// The median of ours over the median of the peer's, unless that is nothing.
+    /// Returns the ratio of NovaCron's median to the baseline's. `None` if that is missing or zero.
     pub(crate) fn ratio(&self) -> Option<f64> {
         let beside = median(&self.beside).filter(|beside| *beside != 0.0)?;
         Some(median(&self.ours)? / beside)
     }
 
-    /// Whether it is what it is to be, if it is to be anything.
+    /// Whether the target is met. `None` without a target or a value.
     pub(crate) fn is_reached(&self) -> Option<bool> {
         let (ours, ratio) = (median(&self.ours), self.ratio());
         match self.aim {
@@ -148,7 +146,6 @@ impl Figure {
     }
 }
 
-/// The middle one; of an even number, the mean of the two in the middle.
 pub(crate) fn median(figures: &[f64]) -> Option<f64> {
     let mut sorted = figures.to_vec();
     sorted.sort_by(f64::total_cmp);
@@ -160,7 +157,7 @@ pub(crate) fn median(figures: &[f64]) -> Option<f64> {
     }
 }
 
-/// The lowest and the highest.
+/// Returns the minimum and the maximum.
 pub(crate) fn spread(figures: &[f64]) -> Option<(f64, f64)> {
     let lowest = figures.iter().copied().min_by(f64::total_cmp)?;
     let highest = figures.iter().copied().max_by(f64::total_cmp)?;

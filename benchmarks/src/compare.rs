@@ -21,7 +21,7 @@ use crate::{
     },
 };
 
-/// Figures in the order of measuring: a name, and each build's values.
+/// Results in the order of measurement: a name, and each build's values.
 #[derive(Default)]
 struct Table(Vec<(String, Vec<Vec<f64>>)>);
 

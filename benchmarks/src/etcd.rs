@@ -1,4 +1,4 @@
-//! etcd as it is run in earnest: three members, TLS among them and to their clients, who show certificates.
+//! A production-like etcd cluster: three members, with mutual TLS between them and to clients.
 
 use std::{
     net::Ipv4Addr,
@@ -19,7 +19,7 @@ use tonic::transport::{Certificate, Channel, ClientTlsConfig, Endpoint, Identity
 use crate::api::{StatusRequest, maintenance_client::MaintenanceClient};
 
 const MEMBERS: usize = 3;
-/// How long it may take to be ready.
+/// Longest wait for the cluster to become ready.
 const PATIENCE: Duration = Duration::from_secs(90);
 
 /// A running cluster.
@@ -43,10 +43,10 @@ impl Drop for Member {
 }
 
 impl Etcd {
-    /// Starts one with etcd's defaults.
+    /// Starts a cluster with etcd's default timing.
     ///
     /// # Errors
-    /// When etcd is not installed, or not ready in time.
+    /// If etcd is not installed, or is not ready in time.
     pub(crate) async fn start() -> Result<Etcd> {
         let directory = tempfile::Builder::new().prefix("nc-etcd").tempdir_in("/tmp")?;
         let tls = Tls::make(directory.path())?;
@@ -85,17 +85,16 @@ impl Etcd {
         Ok(etcd)
     }
 
-    /// The processes of its members.
     pub(crate) fn pids(&self) -> Vec<u32> {
         self.members.iter().map(|member| member.process.id()).collect()
     }
 
-    /// Stops its members' processes.
+    /// Suspends all members with SIGSTOP.
     pub(crate) fn pause(&self) -> Result<()> {
         self.signal(Signal::STOP)
     }
 
-    /// Lets them go on, and waits for so long and until they have a leader.
+    /// Resumes all members, then waits for `settle` and for a leader.
     pub(crate) async fn resume(&self, settle: Duration) -> Result<()> {
         self.signal(Signal::CONT)?;
         tokio::time::sleep(settle).await;
@@ -107,7 +106,7 @@ impl Etcd {
         Ok(processes.try_for_each(|process| kill_process(process, signal))?)
     }
 
-    /// Kills a member at once.
+    /// Kills a member with SIGKILL.
     pub(crate) fn kill(&mut self, member: usize) -> Result<()> {
         let process = &mut self.members[member].process;
         process.kill()?;
@@ -115,14 +114,14 @@ impl Etcd {
         Ok(())
     }
 
-    /// Starts it again.
+    /// Restarts a killed member.
     pub(crate) fn run(&mut self, member: usize) -> Result<()> {
         let member = &mut self.members[member];
         member.process = member.command.spawn()?;
         Ok(())
     }
 
-    /// Waits until every member answers and knows the leader.
+    /// Waits until every member responds and the first one knows a leader.
     pub(crate) async fn await_ready(&self) -> Result<()> {
         let begun = Instant::now();
         while let Err(error) = self.leader().await {
@@ -134,10 +133,10 @@ impl Etcd {
         Ok(())
     }
 
-    /// Which member leads, by what the first one says.
+    /// Returns the index of the leader, according to the first member.
     ///
     /// # Errors
-    /// When none does, or one does not answer.
+    /// If there is no leader, or a member does not respond.
     pub(crate) async fn leader(&self) -> Result<usize> {
         let mut named = Vec::new();
         for member in 0..self.members.len() {
@@ -151,10 +150,10 @@ impl Etcd {
         named.iter().position(|(me, _)| *me == leader).context("there is no leader")
     }
 
-    /// So many connections to the member that leads.
+    /// Opens `count` connections to the leader.
     ///
     /// # Errors
-    /// When none does.
+    /// If there is no leader.
     pub(crate) async fn channels(&self, count: usize) -> Result<Vec<Channel>> {
         self.await_ready().await?;
         let leader = self.leader().await?;
@@ -167,7 +166,7 @@ impl Etcd {
     }
 }
 
-/// Certificates of one authority.
+/// A CA and one certificate, shared by members and clients.
 struct Tls {
     directory: PathBuf,
 }

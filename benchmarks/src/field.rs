@@ -1,4 +1,4 @@
-//! Where rows are measured: a cluster of ours and one of etcd, on the same machine at the same time.
+//! The test bed: a NovaCron cluster and an etcd cluster on the same machine.
 
 use std::{path::PathBuf, time::Duration};
 
@@ -13,35 +13,35 @@ use crate::{
     ours::{CLIENTS_OF_CONNECTION, Ours},
 };
 
-/// How much is measured.
+/// The sizes and durations of a run.
 #[derive(Clone, Debug)]
 pub(crate) struct Extent {
-    /// How often each figure is taken, ours and the peer's in turn.
+    /// Measurements per result, alternating between NovaCron and the baseline.
     pub(crate) rounds: usize,
-    /// How long each load lasts.
+    /// Duration of each load.
     pub(crate) lasting: Lasting,
-    /// With how many clients.
+    /// The numbers of concurrent clients to measure.
     pub(crate) clients: Vec<usize>,
-    /// VMs that there are when lists are read and nothing is done.
+    /// Number of VMs for the list and idle benchmarks.
     pub(crate) vms: usize,
-    /// By what hosts and VMs of placements are divided.
+    /// Divisor for the numbers of hosts and VMs in the placement benchmarks.
     pub(crate) fewer: u64,
-    /// How often a leader is killed.
+    /// Number of times that the leader is killed.
     pub(crate) kills: usize,
-    /// How long nothing is done.
+    /// Duration of the idle measurement.
     pub(crate) idle: Duration,
-    /// How long reads and changes come at a fixed rate.
+    /// Duration of the fixed-rate load of reads and writes.
     pub(crate) mixed: Duration,
-    /// How many watch.
+    /// Number of watchers.
     pub(crate) watchers: usize,
-    /// How often a guest is booted, and how often moved.
+    /// Repetitions with real guests, such as boots and migrations.
     pub(crate) guests: usize,
-    /// Before something is measured, for what was before to be over: an election after a pause, a guest's end.
+    /// Delay before a measurement, so that earlier activity ends: an election after a pause, or a guest's shutdown.
     pub(crate) settle: Duration,
 }
 
 impl Extent {
-    /// As the page has it.
+    /// The full run, as published.
     pub(crate) fn whole(clients: Vec<usize>) -> Extent {
         let (warm_up, counted) = (Duration::from_secs(1), Duration::from_secs(4));
         Extent {
@@ -59,7 +59,7 @@ impl Extent {
         }
     }
 
-    /// Only to see that it works.
+    /// A smoke test.
     pub(crate) fn short() -> Extent {
         let (warm_up, counted) = (Duration::from_millis(200), Duration::from_millis(500));
         Extent {
@@ -85,11 +85,11 @@ pub(crate) struct Field {
     pub(crate) etcd: Etcd,
 }
 
-/// What a load on both has shown.
+/// The results of one load on both clusters, by round.
 pub(crate) struct Both {
     ours: Vec<Seen>,
     etcd: Vec<Seen>,
-    /// Bytes of our log for each that was asked, all that followed from it included.
+    /// Bytes of NovaCron's log per request, including the entries that follow from it.
     logged: Vec<u64>,
 }
 
@@ -99,19 +99,19 @@ impl Field {
         Ok(Field { extent, ours, etcd })
     }
 
-    /// A client of ours for each of so many.
+    /// Returns `count` NovaCron clients, which share connections.
     pub(crate) async fn clients(&self, count: usize) -> Result<Vec<Client>> {
         self.ours.many_clients(count).await
     }
 
-    /// A channel to etcd for each of so many.
+    /// Returns `count` etcd channels, which share connections.
     pub(crate) async fn channels(&self, count: usize) -> Result<Vec<Channel>> {
         let few = self.etcd.channels(count.div_ceil(CLIENTS_OF_CONNECTION)).await?;
         Ok(few.into_iter().cycle().take(count).collect())
     }
 
-    /// Loads one and the other, in turn, round by round. The one that is not loaded stands still: what it still has
-    /// to do would be in the way. etcd's load is told how many bytes of the log each of ours has taken.
+    /// Loads both clusters alternately in each round. The other cluster is suspended, so that its background work does
+    /// not interfere. `ours` gets the round's number; `etcd` gets NovaCron's log bytes per request.
     pub(crate) async fn drive_both(
         &self,
         ours: impl AsyncFn(usize) -> Result<Askers>,
@@ -137,7 +137,7 @@ impl Field {
 }
 
 impl Both {
-    /// Writes it down: answers per second, which are to be so many times etcd's, and times.
+    /// Records throughput, latency and CPU time. The target throughput is `times` that of etcd.
     pub(crate) fn write(&self, book: &mut Book, row: u8, case: &str, times: f64) -> Result<()> {
         ensure!(self.ours.len() == self.etcd.len(), "a round is missing");
         let all = |figure: fn(&Seen) -> f64| {
@@ -151,7 +151,7 @@ impl Both {
         Ok(())
     }
 
-    /// The same for changes: also how many bytes of the log each has taken, which is what etcd's values were.
+    /// Like `write`, and records the log bytes per write, which is also the size of etcd's values.
     pub(crate) fn write_changes(
         &self,
         book: &mut Book,

@@ -1,5 +1,5 @@
-//! How it grows: with nodes, with VMs, and over links that are late. Nothing stands beside these figures: each curve is
-//! to be compared with its own beginning.
+//! Scaling with the number of nodes, the number of VMs, and network latency. There is no baseline: compare each series
+//! with its first value.
 
 use std::{path::Path, time::Duration};
 
@@ -20,30 +20,30 @@ use crate::{
     },
 };
 
-/// How far it is followed.
+/// The sizes and durations of a run.
 #[derive(Clone, Debug)]
 pub(crate) struct Extent {
     nodes: Vec<usize>,
     vms: Vec<usize>,
-    /// How late packets between nodes may be.
+    /// The maximum packet delays between nodes to measure.
     late: Vec<Duration>,
-    /// How often each figure is taken.
+    /// Measurements per result.
     rounds: usize,
-    /// How long each load lasts.
+    /// Duration of each load.
     lasting: Lasting,
     clients: usize,
-    /// How long nothing is done.
+    /// Duration of the idle measurement.
     idle: Duration,
 }
 
 impl Extent {
-    /// As the page has it.
+    /// The full run, as published.
     pub(crate) fn whole() -> Extent {
         let (warm_up, counted) = (Duration::from_secs(1), Duration::from_secs(4));
         Extent {
             nodes: vec![3, 5, 7],
             vms: vec![1_000, 10_000, 100_000],
-            // What is late by a time up to so much is late by half of it on average.
+            // The average delay is half of the maximum.
             late: [0, 20, 100].map(Duration::from_millis).to_vec(),
             rounds: 3,
             lasting: Lasting { warm_up, counted },
@@ -52,7 +52,7 @@ impl Extent {
         }
     }
 
-    /// Only to see that it works.
+    /// A smoke test.
     pub(crate) fn short() -> Extent {
         let (warm_up, counted) = (Duration::from_millis(200), Duration::from_millis(500));
         Extent {
@@ -71,7 +71,6 @@ const WITH_NODES: u8 = 1;
 const WITH_VMS: u8 = 2;
 const OVER_LATE_LINKS: u8 = 3;
 
-/// How the page is laid out.
 pub(crate) const PAGE: Layout = Layout {
     head: "\
 # Growth
@@ -104,7 +103,7 @@ lowest and the highest.
     has_peers: false,
 };
 
-/// Measures the rows that are wanted.
+/// Measures the selected rows.
 pub(crate) async fn measure(
     extent: &Extent,
     wanted: impl Fn(&[u8]) -> bool,
@@ -127,7 +126,7 @@ pub(crate) async fn measure(
 
 async fn with_nodes(nodes: usize, extent: &Extent, programs: &Path, book: &mut Book) -> Result<()> {
     let options = ClusterOptions {
-        // All of them vote.
+        // Make all nodes voters.
         settings: vec![("voters-max", nodes as u64)],
         ..Ours::options(nodes, Hosts::Simulated, programs.to_owned())
     };
@@ -156,7 +155,7 @@ async fn with_nodes(nodes: usize, extent: &Extent, programs: &Path, book: &mut B
 async fn with_vms(extent: &Extent, programs: &Path, book: &mut Book) -> Result<()> {
     let options = Ours::options(NODES, Hosts::Simulated, programs.to_owned());
     let mut ours = Ours::of(options).await?;
-    // Those whose labels change are among them.
+    // The VMs whose labels are changed count towards the total.
     let label = |number: usize| format!("label-{number}");
     for (number, client) in ours.many_clients(extent.clients).await?.into_iter().enumerate() {
         create(&Maker::calls(client), &label(number), true).await?;
@@ -221,7 +220,7 @@ async fn term(ours: &Ours) -> Result<u64> {
     Ok(lab::status(&ours.cluster.client()?).await?.term)
 }
 
-/// Clients that take locks of their own and give them back.
+/// Returns clients that each acquire and release their own lock.
 async fn locks(ours: &Ours, prefix: &str, clients: usize, round: usize) -> Result<Askers> {
     let makers = ours.many_clients(clients).await?.into_iter().map(Maker::calls);
     let lock =
@@ -229,7 +228,7 @@ async fn locks(ours: &Ours, prefix: &str, clients: usize, round: usize) -> Resul
     Ok(makers.enumerate().map(|numbered| Box::new(lock(numbered)) as _).collect())
 }
 
-/// The same load, round by round.
+/// Runs the same load in each round.
 async fn load(extent: &Extent, askers: impl AsyncFn(usize) -> Result<Askers>) -> Result<Vec<Seen>> {
     let mut seen = Vec::new();
     for round in 0..extent.rounds {

@@ -1,5 +1,5 @@
-//! Incus as a cluster of three, with TLS to its clients, who show a certificate. It runs from a root of Debian 13 that
-//! `scripts/peers` makes, and starts no guests.
+//! An Incus cluster of three, with mutual TLS to its clients. It runs in a Debian 13 root that `scripts/peers` creates,
+//! and starts no guests.
 
 use std::{
     path::{Path, PathBuf},
@@ -14,7 +14,7 @@ use rcgen::{CertificateParams, DnType, KeyPair};
 use crate::rest::Rest;
 
 const MEMBERS: usize = 3;
-/// How long a member may take to be ready.
+/// Longest wait for a member to become ready.
 const PATIENCE: Duration = Duration::from_secs(60);
 
 /// A running cluster.
@@ -37,7 +37,7 @@ impl Drop for Member {
 }
 
 impl Incus {
-    /// Why it cannot be started, if it cannot.
+    /// Returns the reason if Incus cannot run here.
     pub(crate) fn missing() -> Option<&'static str> {
         match (root().join("usr/libexec/incus/incusd").exists(), rustix::process::geteuid()) {
             (false, _) => Some("target/peers has no Incus; `scripts/peers` makes it"),
@@ -46,10 +46,10 @@ impl Incus {
         }
     }
 
-    /// Starts one, with a pool of plain directories.
+    /// Starts a cluster with a `dir` storage pool.
     ///
     /// # Errors
-    /// When a member is not ready in time.
+    /// If a member is not ready in time.
     pub(crate) async fn start() -> Result<Incus> {
         let directory = tempfile::Builder::new().prefix("nc-incus").tempdir_in("/tmp")?;
         let mut members = Vec::new();
@@ -77,10 +77,10 @@ impl Incus {
         Ok(Incus { members, identity, _directory: directory })
     }
 
-    /// So many clients, each with a connection of its own to the member that leads the database.
+    /// Returns `count` clients, each with its own connection to the database leader.
     ///
     /// # Errors
-    /// When none does.
+    /// If there is no leader.
     pub(crate) fn clients(&self, count: usize) -> Result<Vec<Rest>> {
         let table = self.members[0].incus(&["cluster", "list", "--format", "csv"], "")?;
         let leader = table.lines().position(|line| line.contains("database-leader"));
@@ -101,7 +101,7 @@ fn first(address: &str) -> String {
     )
 }
 
-/// Has the cluster trust a new certificate; the answer is that with its key.
+/// Adds a new client certificate to the trust store. Returns it with its key, PEM.
 fn trusted(member: &Member, directory: &Path) -> Result<String> {
     let key = KeyPair::generate()?;
     let mut params = CertificateParams::default();
@@ -125,7 +125,7 @@ impl Member {
             .stdout(log.try_clone()?)
             .stderr(log)
             .spawn()?;
-        // Members know each other by their hosts.
+        // Members identify each other by host, so each needs its own IP address.
         let address = format!("127.0.0.{number}:{}", free_address()?.port());
         let member = Member { process, address };
         let begun = Instant::now();
@@ -136,7 +136,7 @@ impl Member {
         Ok(member)
     }
 
-    /// Runs `incus` where the member runs.
+    /// Runs `incus` in the member's mount namespace.
     fn incus(&self, arguments: &[&str], input: &str) -> Result<String> {
         use std::io::Write as _;
         let mut command = Command::new("nsenter");

@@ -1,4 +1,5 @@
-//! Load in a closed loop: so many clients, each of which asks again as soon as it is answered.
+//! Load generators. In closed-loop load, each client sends its next request when it has the last response; `pace` sends
+//! at a fixed rate.
 
 use std::time::{Duration, Instant};
 
@@ -6,56 +7,56 @@ use anyhow::{Context, Result, bail};
 use async_trait::async_trait;
 use hdrhistogram::Histogram;
 
-/// Who asks again and again.
+/// A client that generates load.
 #[async_trait]
 pub(crate) trait Asker: Send {
-    /// Asks once; the answer has come when this returns.
+    /// Sends one request and waits for the response.
     async fn ask(&mut self) -> Result<()>;
 }
 
-/// One for each client.
+/// The concurrent clients of a load.
 pub(crate) type Askers = Vec<Box<dyn Asker>>;
 
-/// For how long.
+/// The duration of a load.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Lasting {
-    /// What is asked in this time is not counted.
+    /// Requests in this period are not measured.
     pub(crate) warm_up: Duration,
-    /// What is asked in this time is.
+    /// The measured period, after the warm-up.
     pub(crate) counted: Duration,
 }
 
 impl Lasting {
-    /// For a part of it.
+    /// Divides both periods.
     pub(crate) fn divided(self, by: u32) -> Lasting {
         Lasting { warm_up: self.warm_up / by, counted: self.counted / by }
     }
 }
 
-/// What was seen of one load.
+/// The statistics of one load.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Seen {
-    /// What was asked and answered, per second.
+    /// Completed requests per second.
     pub(crate) per_s: f64,
-    /// Half of the answers took no longer, milliseconds.
+    /// Median latency.
     pub(crate) p50_ms: f64,
-    /// 95 of 100 took no longer, milliseconds.
+    /// 95th percentile of the latency.
     pub(crate) p95_ms: f64,
-    /// 99 of 100 took no longer, milliseconds.
+    /// 99th percentile of the latency.
     pub(crate) p99_ms: f64,
-    /// How many were asked and answered.
+    /// Number of measured requests.
     pub(crate) asked: u64,
-    /// The same with those that are not counted, since they came before.
+    /// Number of requests including the warm-up.
     pub(crate) made: u64,
-    /// What the machine's processors worked for each, whoever had them to work, microseconds.
+    /// CPU time of the whole machine per request, µs.
     pub(crate) processors_us: f64,
 }
 
-/// No answer takes longer.
+/// Timeout of a request.
 const LONGEST: Duration = Duration::from_secs(60);
 const LONGEST_US: u64 = 60_000_000;
 
-/// For times in microseconds.
+/// Returns a histogram for latencies in µs.
 ///
 /// # Errors
 /// Never, with these bounds.
@@ -64,10 +65,10 @@ pub(crate) fn histogram() -> Result<Histogram<u64>> {
     Ok(Histogram::new_with_bounds(1, LONGEST_US, DIGITS)?)
 }
 
-/// Has all of them ask for so long.
+/// Runs all clients in a closed loop.
 ///
 /// # Errors
-/// With the first refusal: a load with refusals in it is no figure.
+/// If any request fails, since that invalidates the result.
 pub(crate) async fn drive(askers: Askers, lasting: Lasting) -> Result<Seen> {
     let begin = Instant::now() + lasting.warm_up;
     let end = begin + lasting.counted;
@@ -77,14 +78,14 @@ pub(crate) async fn drive(askers: Askers, lasting: Lasting) -> Result<Seen> {
             let (mut times, mut made) = (histogram()?, 0);
             loop {
                 let asked = Instant::now();
-                // One that was answered at least once has a figure, however slow the machine.
+                // Each client measures at least one request, however slow the machine is.
                 if asked >= end && !times.is_empty() {
                     return anyhow::Ok((times, made));
                 }
                 let answer = tokio::time::timeout(LONGEST, asker.ask()).await;
                 answer.context("there was no answer in a minute")??;
                 made += 1;
-                // By when it was asked: a pause across the end is not lost.
+                // Select by start time, so that a stall across the end is included.
                 if asked >= begin {
                     let took = asked.elapsed().as_micros();
                     times.saturating_record(u64::try_from(took).unwrap_or(LONGEST_US).max(1));
@@ -95,8 +96,8 @@ pub(crate) async fn drive(askers: Askers, lasting: Lasting) -> Result<Seen> {
     seen(all, begin, lasting.counted).await
 }
 
-/// Has all of them ask at a fixed rate, each in its turn. What takes long makes what comes after it late, and that
-/// counts.
+/// Sends `per_s` requests a second, round-robin over the clients. Latency counts from the scheduled time, so it
+/// includes delays caused by earlier requests.
 ///
 /// # Errors
 /// As [`drive`].
@@ -109,7 +110,7 @@ pub(crate) async fn pace(askers: Askers, per_s: u32, lasting: Duration) -> Resul
         let mut due = begin + each * u32::try_from(number)?;
         all.spawn(async move {
             let mut times = histogram()?;
-            // What is behind by as much as all of it is left out: the rate is not held then, and that is told.
+            // Give up after twice the duration. The result then shows that the rate was not sustained.
             while due < begin + lasting && tokio::time::Instant::now() < begin + 2 * lasting {
                 tokio::time::sleep_until(due).await;
                 let answer = tokio::time::timeout(LONGEST, asker.ask()).await;
@@ -123,7 +124,7 @@ pub(crate) async fn pace(askers: Askers, per_s: u32, lasting: Duration) -> Resul
         });
     }
     let seen = seen(all, begin.into_std(), lasting).await?;
-    // What came after the end was late.
+    // Overrunning the duration lowers the rate.
     let took = begin.elapsed().max(lasting);
     Ok(Seen { per_s: seen.asked as f64 / took.as_secs_f64(), ..seen })
 }
@@ -154,10 +155,10 @@ async fn seen(
     })
 }
 
-/// The kernel's unit of processor time, as it tells it to everybody.
+/// `USER_HZ`: the unit of CPU time in `/proc`.
 pub(crate) const TICKS_PER_S: f64 = 100.0;
 
-/// How long the machine's processors have worked since it began, all of them together, seconds.
+/// Returns the busy time of all CPUs since boot, seconds.
 fn worked() -> Result<f64> {
     let stat = std::fs::read_to_string("/proc/stat")?;
     let line = stat.lines().next().context("/proc/stat is empty")?;

@@ -1,4 +1,4 @@
-//! How fast it is, beside etcd, `virsh` and the disk: each figure with its peer's, of the same run on the same machine.
+//! Benchmarks against etcd, `virsh` and a plain file. Each baseline is measured in the same run on the same machine.
 #![allow(
     clippy::print_stdout,
     clippy::print_stderr,
@@ -40,7 +40,7 @@ use crate::{
     },
 };
 
-/// Who asks shares the processors with who answers: the less it takes, the less is measured of it.
+/// The clients share the CPUs with the servers, so a faster allocator distorts the results less.
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
@@ -85,7 +85,7 @@ impl Cli {
         if self.short { Extent::short() } else { Extent::whole(self.clients.clone()) }
     }
 
-    /// Whether one of these rows is to be taken.
+    /// Whether any of these rows is selected.
     fn wants(&self, rows: &[u8]) -> bool {
         self.rows.is_empty() || rows.iter().any(|row| self.rows.contains(row))
     }
@@ -98,7 +98,7 @@ async fn main() -> ExitCode {
         Ok(terminate) => terminate,
         Err(error) => return failed(&error.into()),
     };
-    // What is measured is dropped then, and with it ends what was started.
+    // A signal drops the measurement, which stops the processes that it started.
     let measured = tokio::select! {
         measured = measure(&cli) => measured,
         _ = tokio::signal::ctrl_c() => Err(anyhow!("interrupted")),
@@ -112,7 +112,7 @@ fn failed(error: &anyhow::Error) -> ExitCode {
     ExitCode::FAILURE
 }
 
-/// Measures, and writes what there is, also when a row failed.
+/// Measures and writes the results, even if a row has failed.
 async fn measure(cli: &Cli) -> Result<()> {
     if !cli.compare.is_empty() {
         let extent = Extent { rounds: cli.rounds, ..cli.extent() };
@@ -136,7 +136,7 @@ async fn measure(cli: &Cli) -> Result<()> {
     } else {
         rows(cli, programs.to_owned(), &mut book).await
     };
-    // What is measured for one row may tell some of another, whose older figures are whole.
+    // Measuring one row may yield partial results for another. They must not replace its complete older results.
     book.figures.retain(|figure| cli.wants(&[figure.row]));
     page::write(&layout, &book, &around, &cli.page, &cli.json)?;
     println!("{}", cli.page.display());
@@ -189,7 +189,7 @@ async fn rows(cli: &Cli, programs: PathBuf, book: &mut Book) -> Result<()> {
         writes::measure(&programs, &extent, book).await?;
     }
     if wanted(&[2]) {
-        // On a cluster of its own: those that create leave as many VMs as there may be.
+        // Use a new cluster: the create loads fill one almost to its limit of VMs.
         let mut field = Field::start(programs.clone(), extent.clone()).await?;
         writes::measure_streams(&mut field, book).await?;
     }
@@ -199,7 +199,7 @@ async fn rows(cli: &Cli, programs: PathBuf, book: &mut Book) -> Result<()> {
             None => control::measure(&programs, &extent, book).await?,
         }
     }
-    // Last: what real guests need may not be there.
+    // Last, because the requirements of real guests may be missing.
     if wanted(&[11]) {
         guests::measure(&extent, &programs, book).await?;
     }

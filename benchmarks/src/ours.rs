@@ -1,5 +1,5 @@
-//! A cluster of NovaCron as it is run in earnest: three nodes with the default timing, TLS among them and to
-//! their clients, who show a credential.
+//! A production-like NovaCron cluster: three nodes with the default timing, TLS between them and to clients, and bearer
+//! credentials.
 
 use std::{
     net::SocketAddr,
@@ -14,11 +14,11 @@ use client::{
 };
 use lab::{Cluster, ClusterOptions, Hosts, Pace, Traces};
 
-/// How many nodes, as etcd has members.
+/// Number of nodes, equal to the number of etcd members.
 pub(crate) const NODES: usize = 3;
-/// What VMs boot from, if they ever do.
+/// Name of the empty image that the VMs use.
 pub(crate) const IMAGE: &str = "none";
-/// How long one call may take.
+/// Timeout of a call.
 const DEADLINE: Duration = Duration::from_secs(30);
 
 /// Clients that share one connection.
@@ -31,26 +31,26 @@ pub(crate) struct Ours {
 }
 
 impl Ours {
-    /// Starts one of the programs in a directory.
+    /// Starts a cluster with the executables in `programs`.
     ///
     /// # Errors
-    /// When it does not start.
+    /// If it does not start.
     pub(crate) async fn start(programs: PathBuf) -> Result<Ours> {
         Ours::with_hosts(programs, 1).await
     }
 
-    /// The same, whose traces are told, as many as by default.
+    /// Like `start`, with tracing at the default sampling rate.
     ///
     /// # Errors
-    /// When it does not start.
+    /// If it does not start.
     pub(crate) async fn traced(programs: PathBuf, collector: SocketAddr) -> Result<Ours> {
         Ours::with(programs, 1, Some(Traces { collector, percent: None })).await
     }
 
-    /// The same, with so many simulated hosts for each node.
+    /// Like `start`, with `each` simulated hosts per node.
     ///
     /// # Errors
-    /// When it does not start.
+    /// If it does not start.
     pub(crate) async fn with_hosts(programs: PathBuf, each: usize) -> Result<Ours> {
         Ours::with(programs, each, None).await
     }
@@ -61,15 +61,15 @@ impl Ours {
         Ours::of(ClusterOptions { more_hosts, traces, ..options }).await
     }
 
-    /// What such a cluster is like.
+    /// Returns cluster options with the production timing.
     pub(crate) fn options(nodes: usize, hosts: Hosts, programs: PathBuf) -> ClusterOptions {
         ClusterOptions { pace: Pace::Normal, ..ClusterOptions::new(nodes, hosts, programs) }
     }
 
-    /// Starts one.
+    /// Starts a cluster with these options.
     ///
     /// # Errors
-    /// When it does not start.
+    /// If it does not start.
     pub(crate) async fn of(options: ClusterOptions) -> Result<Ours> {
         let nodes = options.nodes;
         let cluster = Cluster::start(options, |_| ()).await?;
@@ -79,7 +79,7 @@ impl Ours {
         Ok(ours)
     }
 
-    /// Makes the image that VMs name: there is nothing in it.
+    /// Creates the empty image that the VMs use.
     async fn make_image(&self) -> Result<()> {
         let client = self.cluster.client()?;
         let request = v1::CreateImageRequest {
@@ -95,7 +95,7 @@ impl Ours {
     /// Stops the nodes gracefully, and waits until they have exited.
     ///
     /// # Errors
-    /// If a node does not run, or does not stop in time.
+    /// If a node is not running, or does not stop in time.
     pub(crate) async fn shut_down(mut self) -> Result<()> {
         for node in 0..self.nodes {
             self.cluster.terminate(node)?;
@@ -106,40 +106,40 @@ impl Ours {
         Ok(())
     }
 
-    /// The processes of its nodes.
+    /// Returns the nodes' process ids.
     ///
     /// # Errors
-    /// When one does not run.
+    /// If a node is not running.
     pub(crate) fn pids(&self) -> Result<Vec<u32>> {
         (0..self.nodes).map(|node| self.cluster.pid(node)).collect()
     }
 
-    /// Stops its nodes' processes.
+    /// Suspends the nodes' processes.
     ///
     /// # Errors
-    /// When one does not run.
+    /// If a node is not running.
     pub(crate) fn pause(&self) -> Result<()> {
         (0..self.nodes).try_for_each(|node| self.cluster.pause(node))
     }
 
-    /// Lets them go on, and waits for so long and until they have a leader.
+    /// Resumes the nodes, then waits for `settle` and for a leader.
     ///
     /// # Errors
-    /// When one does not run, or they have no leader in time.
+    /// If a node is not running, or there is no leader in time.
     pub(crate) async fn resume(&self, settle: Duration) -> Result<()> {
         (0..self.nodes).try_for_each(|node| self.cluster.resume(node))?;
         tokio::time::sleep(settle).await;
         self.cluster.await_voters(self.nodes).await
     }
 
-    /// What each of its nodes has written to its log, bytes: the mean, since all write the same.
+    /// Returns the bytes written to the log, averaged over the nodes, which all write the same.
     ///
     /// # Errors
-    /// When one does not say.
+    /// If a node's metrics cannot be read.
     pub(crate) async fn logged_bytes(&self) -> Result<u64> {
         const COUNTER: &str = "novacron_log_written_bytes_total ";
         let access = &self.cluster.access;
-        // Another part of the program may have chosen it before; it is the same one.
+        // Another part of the program may have installed the same provider already.
         let _ = rustls::crypto::ring::default_provider().install_default();
         let authority = reqwest::Certificate::from_pem(access.authority.as_bytes())?;
         let client = reqwest::Client::builder().tls_certs_only([authority]).timeout(DEADLINE);
@@ -155,10 +155,10 @@ impl Ours {
         Ok(written / u64::try_from(self.nodes)?)
     }
 
-    /// The newest revision.
+    /// Returns the newest revision.
     ///
     /// # Errors
-    /// When nobody answers.
+    /// If no node responds.
     pub(crate) async fn revision(&self) -> Result<u64> {
         Ok(lab::status(&self.cluster.client()?).await?.revision)
     }
@@ -166,7 +166,7 @@ impl Ours {
     /// Waits until every operation has ended.
     ///
     /// # Errors
-    /// When one has not in time, or nobody answers.
+    /// If the timeout passes, or no node responds.
     pub(crate) async fn settled(&self, patience: Duration) -> Result<()> {
         let client = self.cluster.client()?;
         let begun = Instant::now();
@@ -180,28 +180,28 @@ impl Ours {
         }
     }
 
-    /// A client for each of so many; several share a connection to the node that leads.
+    /// Returns `count` clients, which share connections to the leader.
     ///
     /// # Errors
-    /// When none does.
+    /// If there is no leader.
     pub(crate) async fn many_clients(&self, count: usize) -> Result<Vec<Client>> {
         let few = self.clients(count.div_ceil(CLIENTS_OF_CONNECTION)).await?;
         Ok(few.into_iter().cycle().take(count).collect())
     }
 
-    /// Where the node that leads is reached.
+    /// Returns the leader's API endpoint.
     ///
     /// # Errors
-    /// When none does.
+    /// If there is no leader.
     pub(crate) async fn leading_endpoint(&self) -> Result<String> {
         let leader = self.cluster.leader().await?.context("there is no leader")?;
         Ok(self.cluster.access.endpoints[leader].clone())
     }
 
-    /// So many connections to the node that leads.
+    /// Returns `count` clients, each with its own connection to the leader.
     ///
     /// # Errors
-    /// When none does.
+    /// If there is no leader.
     pub(crate) async fn clients(&self, count: usize) -> Result<Vec<Client>> {
         let endpoint = self.leading_endpoint().await?;
         (0..count).map(|_| self.cluster.client_with(vec![endpoint.clone()], DEADLINE)).collect()

@@ -1,4 +1,4 @@
-//! The page and the file that a run leaves.
+//! Writes the results as a Markdown page and a JSON file.
 
 use std::{
     fmt::Write,
@@ -14,19 +14,19 @@ use serde::{Deserialize, Serialize};
 
 use crate::book::{Book, Figure, tell};
 
-/// What a page is like besides its figures.
+/// The fixed parts of a results page.
 pub(crate) struct Layout {
-    /// What stands before the tables.
+    /// The text before the tables.
     pub(crate) head: &'static str,
-    /// What the rows are, by number.
+    /// The rows' numbers and titles.
     pub(crate) rows: &'static [(u8, &'static str)],
-    /// What limits rows that do not reach what they are to, as profiles showed.
+    /// By row: the bottlenecks that profiles showed where a target is missed.
     pub(crate) limits: &'static [(u8, &'static str)],
-    /// Whether figures of peers stand beside.
+    /// Whether the tables have columns for baselines.
     pub(crate) has_peers: bool,
 }
 
-/// The page beside peers.
+/// The page that compares NovaCron with baselines.
 pub(crate) const BESIDE_PEERS: Layout = Layout {
     head: "\
 # Benchmarks
@@ -116,7 +116,7 @@ after its start (row 8), who watched 100 changes a second heard within 45 ms (ro
     has_peers: true,
 };
 
-/// Where and of what figures were taken.
+/// The date, commit and environment of a run.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Circumstances {
@@ -155,7 +155,7 @@ impl Circumstances {
     }
 }
 
-/// How fast a processor is now: where others share it, times by themselves say little without this.
+/// Measures the current speed of one CPU. On a shared machine, absolute times mean little without it.
 fn hashed_mib_per_s() -> f64 {
     const LASTING: Duration = Duration::from_millis(300);
     let block = vec![0x5a; 1 << 20];
@@ -168,7 +168,7 @@ fn hashed_mib_per_s() -> f64 {
     f64::from(blocks) / begun.elapsed().as_secs_f64()
 }
 
-/// What was measured at one time.
+/// The results of one run.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Run {
@@ -176,7 +176,7 @@ struct Run {
     figures: Vec<Figure>,
 }
 
-/// The runs whose figures are in a file. None, when there is no such file.
+/// Reads the earlier runs from a JSON file. Empty if the file does not exist.
 fn earlier(json: &Path) -> Result<Vec<Run>> {
     let bytes = match std::fs::read(json) {
         Err(error) if error.kind() == ErrorKind::NotFound => return Ok(Vec::new()),
@@ -190,7 +190,7 @@ fn earlier(json: &Path) -> Result<Vec<Run>> {
     })
 }
 
-/// Writes both. What was measured earlier and is not measured now stays.
+/// Writes the page and the JSON file. Rows that this run did not measure keep their earlier results.
 pub(crate) fn write(
     layout: &Layout,
     book: &Book,
@@ -244,12 +244,12 @@ fn text(layout: &Layout, runs: &[Run]) -> Result<String> {
     Ok(text)
 }
 
-/// How a table begins.
+/// Table headers, without and with a baseline.
 const ALONE: &str = "| what | unit | |\n|---|---|---:|\n";
 const BESIDE: &str =
     "| what | unit | ours | beside | ratio | to reach | |\n|---|---|---:|---:|---:|---:|---|\n";
 
-/// The rest of a line: what a figure stands beside, and what it is to be.
+/// Appends the cells for baseline, ratio and target.
 fn write_beside(text: &mut String, figure: &Figure) -> Result<()> {
     let beside = match figure.peer.as_str() {
         "" => "–".to_owned(),

@@ -1,4 +1,4 @@
-//! A client over REST and TLS with one connection, for one system and the other.
+//! A REST client with one TLS connection, for both NovaCron and Incus.
 
 use std::time::Duration;
 
@@ -7,10 +7,9 @@ use cli::Access;
 use reqwest::{Certificate, Client, ClientBuilder, Identity, Method};
 use serde_json::Value;
 
-/// How long one answer may take.
+/// Timeout of a request.
 const DEADLINE: Duration = Duration::from_secs(60);
 
-/// One client.
 #[derive(Clone)]
 pub(crate) struct Rest {
     client: Client,
@@ -19,14 +18,14 @@ pub(crate) struct Rest {
 }
 
 impl Rest {
-    /// One that shows a certificate with its key, to a server whose own certificate nobody has signed.
+    /// Creates a client with a client certificate and key. It does not verify the server's self-signed certificate.
     pub(crate) fn with_certificate(address: &str, identity: &str) -> Result<Rest> {
         let identity = Identity::from_pem(identity.as_bytes())?;
         let client = Client::builder().identity(identity).tls_danger_accept_invalid_certs(true);
         Rest::new(client, address, String::new())
     }
 
-    /// One that shows a credential.
+    /// Creates a client with a bearer credential.
     pub(crate) fn with_credential(address: &str, access: &Access) -> Result<Rest> {
         let authority = Certificate::from_pem(access.authority.as_bytes())?;
         let client = Client::builder().tls_certs_only([authority]);
@@ -34,16 +33,16 @@ impl Rest {
     }
 
     fn new(client: ClientBuilder, address: &str, bearer: String) -> Result<Rest> {
-        // Another part of the program may have chosen it before; it is the same one.
+        // Another part of the program may have installed the same provider already.
         let _ = rustls::crypto::ring::default_provider().install_default();
         let client = client.timeout(DEADLINE).pool_max_idle_per_host(1).no_proxy().build()?;
         Ok(Rest { client, base: format!("https://{address}"), bearer })
     }
 
-    /// Asks for one thing.
+    /// Sends a request and returns the JSON response.
     ///
     /// # Errors
-    /// When it is refused.
+    /// If the request fails or its status is not a success.
     pub(crate) async fn ask(&self, method: Method, path: &str, body: &Value) -> Result<Value> {
         let mut request = self.client.request(method, format!("{}{path}", self.base));
         if !self.bearer.is_empty() {

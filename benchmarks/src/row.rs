@@ -1,4 +1,4 @@
-//! What is measured, one file for each row of the table, or for rows that are measured together.
+//! The benchmarks: one file for each row of the results page, or for rows that are measured together.
 
 pub(crate) mod append;
 pub(crate) mod control;

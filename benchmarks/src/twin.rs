@@ -1,4 +1,4 @@
-//! A guest that `virsh` has, like one of ours on the same host.
+//! The baseline guest: a copy of a NovaCron VM's definition, managed with `virsh` on the same host.
 
 use std::{
     fs::Permissions,
@@ -11,26 +11,25 @@ use anyhow::{Context, Result, ensure};
 use lab::Cluster;
 use uuid::Uuid;
 
-/// What libvirt calls it.
+/// Its libvirt domain name.
 pub(crate) const FOREIGN: &str = "foreign";
-/// What a guest says on its console once it is up.
+/// The marker that a guest prints on its console once it is up.
 const UP: &str = "GUEST-UP";
-/// Until a guest is up, or has done what it is to do.
+/// Longest wait for a guest to boot or to finish an action.
 pub(crate) const PATIENCE: Duration = Duration::from_secs(120);
-/// Between two looks at what a guest says, or at who executes it.
+/// Polling interval for a guest's console and location.
 pub(crate) const LOOK: Duration = Duration::from_millis(2);
 
-/// It.
 pub(crate) struct Twin {
     pub(crate) id: String,
     definition: PathBuf,
     console: PathBuf,
-    /// What the paths of its files begin with.
+    /// Prefix of its files' paths.
     files: String,
 }
 
 impl Twin {
-    /// One more of the VM with this id. Its files lie beside that VM's directory.
+    /// Copies the definition of the VM with the id `model`. Its files are next to that VM's directory.
     pub(crate) fn of(cluster: &Cluster, host: usize, model: &str) -> Result<Twin> {
         let id = Uuid::new_v4().to_string();
         let text = cluster.virsh(host, &["dumpxml", "--migratable", model])?;
@@ -39,7 +38,7 @@ impl Twin {
         let console = between("<log file='", "'").context("the model has no console")?;
         let (bodies, _) = console.split_once(model).context("its console is elsewhere")?;
         let files = format!("{bodies}{id}-");
-        // QEMU makes the screen's socket itself, in a place of its own.
+        // QEMU creates the screen's socket itself, so it needs a writable directory.
         let screen = format!("{files}qemu");
         std::fs::create_dir(&screen)?;
         std::fs::set_permissions(&screen, Permissions::from_mode(0o777))?;
@@ -51,12 +50,12 @@ impl Twin {
         Ok(Twin { id, definition, console: PathBuf::from(ours(console)), files })
     }
 
-    /// Where its file is that the model has under this name.
+    /// Returns the path of its counterpart to the model's file `name`.
     pub(crate) fn file(&self, name: &str) -> String {
         format!("{}{name}", self.files)
     }
 
-    /// Defines it, starts it, and waits until it is up. The answer is how long that took, seconds.
+    /// Defines and starts the guest, and waits until it is up. Returns the time taken, seconds.
     pub(crate) async fn boot(&self, cluster: &Cluster, host: usize) -> Result<f64> {
         let begun = Instant::now();
         cluster.virsh(host, &["define", &self.definition.to_string_lossy()])?;
@@ -74,7 +73,7 @@ impl Twin {
 /// Waits until the guest with this console is up.
 pub(crate) async fn until_up(console: &Path, begun: Instant) -> Result<()> {
     loop {
-        // There is no file before there is a guest.
+        // The file does not exist until the guest has started.
         let said = std::fs::read(console).unwrap_or_default();
         if String::from_utf8_lossy(&said).contains(UP) {
             return Ok(());

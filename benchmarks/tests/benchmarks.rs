@@ -1,11 +1,12 @@
-//! That every row can be measured; the figures of so short a run mean nothing.
+//! Smoke tests: every row can be measured. The results of such short runs are meaningless.
 #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
 use std::process::Command;
 
 use serde_json::Value;
 
-/// Measures for a short time; the page has these rows, and every figure is one.
+/// Runs a short benchmark, and checks that it yields exactly these rows, with positive values unless `may_be_nothing`
+/// allows otherwise.
 fn check(arguments: &[&str], rows: &[u64], may_be_nothing: impl Fn(&Value) -> bool) {
     let out = tempfile::tempdir().unwrap();
     let (page, json) = (out.path().join("page.md"), out.path().join("figures.json"));
@@ -42,13 +43,13 @@ fn every_row_is_measured() {
     }
     // Incus takes minutes to install: row 15 is measured by `make bench`.
     let rows = (1..=17).filter(|row| *row != 15 && (![11, 17].contains(row) || guests.is_ok()));
-    // What an idle process used may round to nothing.
+    // An idle process's usage may round to zero.
     check(&[], &rows.collect::<Vec<_>>(), |figure| {
         [9, 13].contains(&figure["row"].as_u64().unwrap())
     });
 }
 
-/// What is measured with it belongs to other rows, and would take the place of all their figures.
+/// Row 6 also yields partial results for other rows, which would replace their complete ones.
 #[test]
 fn only_the_chosen_row_is_measured() {
     check(&["--row", "6"], &[6], |_| false);
@@ -77,7 +78,7 @@ fn growth_is_measured() {
         assert!(std::env::var_os("REQUIRE_REAL_VMS").is_none(), "they must be possible here");
     }
     let rows: &[u64] = if links.is_ok() { &[1, 2, 3] } else { &[1, 2] };
-    // An idle process may have used nothing, and there need be no election.
+    // An idle process may use no CPU time, and there may be no election.
     check(&["--growth"], rows, |figure| {
         ["% of a core, nothing is asked", "terms meanwhile"]
             .contains(&figure["unit"].as_str().unwrap())

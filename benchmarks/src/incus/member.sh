@@ -1,4 +1,4 @@
-# Becomes incusd, of the root in $1, with $2 for what it keeps. It sees its own files only: run it in a mount namespace.
+# Executes incusd in the root $1, with its data in $2. Run it in a private mount namespace.
 set -eu
 root=$1 kept=$2
 for directory in proc sys dev; do mount --rbind "/$directory" "$root/$directory"; done

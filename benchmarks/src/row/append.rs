@@ -1,4 +1,4 @@
-//! Row 12: the log by itself, beside a plain file that is written and synced.
+//! Row 12: the log alone, compared with writing and syncing a plain file.
 
 use std::{fs::File, os::unix::fs::FileExt, path::Path, time::Instant};
 
@@ -9,12 +9,10 @@ use crate::{
     field::Extent,
 };
 
-/// Bytes of an entry.
 const ENTRY_BYTES: usize = 256;
-/// Entries that are written together.
+/// Batch sizes, in entries.
 const TOGETHER: [u64; 3] = [1, 16, 256];
 
-/// Measures the row.
 pub(crate) fn measure(extent: &Extent, book: &mut Book) -> Result<()> {
     let lasting = extent.lasting.counted / 2;
     for together in TOGETHER {
@@ -37,11 +35,11 @@ pub(crate) fn measure(extent: &Extent, book: &mut Book) -> Result<()> {
     Ok(())
 }
 
-/// Bytes of the plain file. It is written beforehand and then from its beginning again and again, as the log's
-/// segments are: no sync has anything of the file system's to write.
+/// Size of the plain file. Like a log segment, it is pre-filled and then overwritten, so that a sync has no file system
+/// metadata to write.
 const FILE_BYTES: usize = 16 << 20;
 
-/// Writes to a plain file.
+/// Writes and syncs batches to a plain file. Returns entries per second.
 fn plain_file(path: &Path, together: u64, lasting: std::time::Duration) -> Result<f64> {
     let file = File::create(path)?;
     file.write_all_at(&vec![0; FILE_BYTES], 0)?;

@@ -1,5 +1,5 @@
-//! Row 15: what a control plane does by itself, beside Incus: the same clients over REST and TLS. No guest is started:
-//! Incus makes empty containers, ours are stopped VMs on simulated hosts.
+//! Row 15: the control plane alone, compared with Incus, using the same clients over REST and TLS. No guest is started:
+//! Incus creates empty containers, and NovaCron stopped VMs on simulated hosts.
 
 use std::path::Path;
 
@@ -17,21 +17,20 @@ use crate::{
     rest::Rest,
 };
 
-/// What is asked for.
+/// The kind of request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Kind {
-    /// An instance, until it is made.
+    /// Create an instance and wait for the operation.
     Create,
-    /// A new value of one of its labels.
+    /// Change a label of an instance.
     Label,
-    /// What it is.
+    /// Read an instance.
     Get,
 }
 
-/// With so many clients.
+/// The numbers of concurrent clients to measure.
 const CLIENTS: [usize; 2] = [1, 16];
 
-/// Measures it.
 pub(crate) async fn measure(programs: &Path, extent: &Extent, book: &mut Book) -> Result<()> {
     let (ours, incus) = (Ours::start(programs.to_owned()).await?, Incus::start().await?);
     for clients in CLIENTS {
@@ -45,7 +44,7 @@ pub(crate) async fn measure(programs: &Path, extent: &Extent, book: &mut Book) -
                 let prefix = format!("{}-{clients}-{round}", format!("{kind:?}").to_lowercase());
                 let askers = askers(&rests(&ours, clients).await?, kind, &prefix, false).await?;
                 of_ours.push(drive(askers, extent.lasting).await?);
-                // Incus goes on while ours are loaded: its members would take each other for lost.
+                // Only NovaCron is suspended. Incus keeps running, since its members would consider each other lost.
                 ours.pause()?;
                 tokio::time::sleep(extent.settle).await;
                 let askers = self::askers(&incus.clients(clients)?, kind, &prefix, true).await?;
@@ -64,13 +63,13 @@ pub(crate) async fn measure(programs: &Path, extent: &Extent, book: &mut Book) -
     Ok(())
 }
 
-/// Clients of the node that leads.
+/// Returns clients of the leader.
 async fn rests(ours: &Ours, count: usize) -> Result<Vec<Rest>> {
     let endpoint = ours.leading_endpoint().await?;
     (0..count).map(|_| Rest::with_credential(&endpoint, &ours.cluster.access)).collect()
 }
 
-/// One for each client, with an instance of its own that is there already where that is needed.
+/// Returns a load generator for each client, and first creates its instance unless `kind` is `Create`.
 async fn askers(rests: &[Rest], kind: Kind, prefix: &str, incus: bool) -> Result<Askers> {
     let mut askers: Askers = Vec::new();
     for (number, rest) in rests.iter().enumerate() {
@@ -85,7 +84,7 @@ async fn askers(rests: &[Rest], kind: Kind, prefix: &str, incus: bool) -> Result
     Ok(askers)
 }
 
-/// Asks for one kind of thing, of one system or the other.
+/// Sends one kind of request to NovaCron or Incus.
 struct Instance {
     rest: Rest,
     kind: Kind,
@@ -142,7 +141,7 @@ impl Instance {
         self.rest.ask(Method::PATCH, &path, &change).await.map(drop)
     }
 
-    /// Waits for the end of what Incus does after it has answered.
+    /// Waits for the asynchronous Incus operation in a response, if any.
     async fn ended(&self, answer: Value) -> Result<()> {
         let operation = answer["operation"].as_str().unwrap_or_default();
         let Some(path) = operation.split('?').next().filter(|path| !path.is_empty()) else {

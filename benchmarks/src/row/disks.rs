@@ -1,5 +1,5 @@
-//! Row 17: disks of real guests: for how long a guest cannot write while a snapshot is taken, how fast it writes with many layers
-//! below, and how long a clone takes. `virsh` has a guest like it, on a plain qcow2 file.
+//! Row 17: disks of real guests. Measures the write stall during a snapshot, the write speed with many layers, and the
+//! time to clone. The baseline is the same guest under `virsh`, on a plain qcow2 file.
 
 use std::{
     io::Write,
@@ -19,18 +19,18 @@ use crate::{
     twin::{FOREIGN, LOOK, PATIENCE, Twin, until_up},
 };
 
-/// The size of its disk, MiB, of which little is written.
+/// Size of the guest's disk. Little of it is written.
 const DISK_MIB: u32 = 10 * 1024;
-/// What is written to see how fast that goes, MiB.
+/// Amount written to measure the speed.
 const WRITTEN_MIB: usize = 64;
-/// With so many layers.
+/// The numbers of layers to measure.
 const LAYERS: [usize; 3] = [1, 8, 31];
-/// Between two looks at how much a guest has written.
+/// Polling interval for the guest's write counter.
 const TICK: Duration = Duration::from_micros(200);
-/// Somebody writes for so long before and after a snapshot.
+/// How long the guest writes before and after a snapshot.
 const AROUND: Duration = Duration::from_millis(200);
 
-/// Measures the row where guests can be had.
+/// Measures the row, if this machine can run guests.
 pub(crate) async fn measure(extent: &Extent, programs: &Path, book: &mut Book) -> Result<()> {
     if let Err(why) = lab::is_possible() {
         println!("17  is not measured: {why}");
@@ -77,7 +77,7 @@ pub(crate) async fn measure(extent: &Extent, programs: &Path, book: &mut Book) -
         }
         let (mut rates, mut beside) = (Vec::new(), Vec::new());
         for _ in 0..extent.rounds {
-            // Each time where nothing was written yet, of the file or of the newest layer.
+            // Always write to a range that is unallocated in the file or the top layer.
             place += 1;
             rates.push(ours.write(place)?);
             beside.push(theirs.write(place)?);
@@ -98,7 +98,7 @@ pub(crate) async fn measure(extent: &Extent, programs: &Path, book: &mut Book) -
     twin.delete(&cluster, 0)
 }
 
-/// Makes an empty disk without layers.
+/// Creates an empty qcow2 disk without a backing file.
 fn plain(file: &str) -> Result<()> {
     let mut image = Command::new("qemu-img");
     let made = image.args(["create", "-q", "-f", "qcow2", file, &format!("{DISK_MIB}M")]);
@@ -106,11 +106,11 @@ fn plain(file: &str) -> Result<()> {
     Ok(())
 }
 
-/// A guest that does what is typed at its console.
+/// Runs shell commands in a guest through its console.
 struct Typist {
     socket: PathBuf,
     log: PathBuf,
-    /// Its QEMU.
+    /// The QEMU process.
     pid: i32,
 }
 
@@ -120,7 +120,7 @@ impl Typist {
         Ok(Typist { socket: file("console.sock"), log: file("console.log"), pid })
     }
 
-    /// Writes to a place of the disk; the answer is how fast that went, MiB/s.
+    /// Writes the range number `place` of the disk. Returns the speed, MiB/s.
     fn write(&self, place: usize) -> Result<f64> {
         let seek = place * WRITTEN_MIB;
         let begun = Instant::now();
@@ -130,14 +130,14 @@ impl Typist {
         Ok(WRITTEN_MIB as f64 / begun.elapsed().as_secs_f64())
     }
 
-    /// Has the guest execute something, to its end.
+    /// Runs a command in the guest and waits for it.
     fn run(&self, command: &str) -> Result<()> {
         let said = || -> Result<usize> {
             let text = std::fs::read(&self.log)?;
             Ok(String::from_utf8_lossy(&text).matches("it has ended").count())
         };
         let (before, begun) = (said()?, Instant::now());
-        // What is typed is lost if this is closed before it was read. The shell's echo is not yet what it says.
+        // Keep the socket open, or unread input is lost. The quotes keep the echoed input from matching the marker.
         let mut console = UnixStream::connect(&self.socket)?;
         writeln!(console, "{command}\necho it has e''nded")?;
         while said()? == before {
@@ -147,7 +147,7 @@ impl Typist {
         Ok(())
     }
 
-    /// For how long the guest could not write at the most, milliseconds, while something is done.
+    /// Returns the guest's longest write stall while `act` runs, ms.
     fn longest_pause(&self, act: impl FnOnce() -> Result<String>) -> Result<f64> {
         self.run("while [ ! -e /stop ]; do dd if=/dev/zero of=/dev/vda bs=4k count=1000 oflag=direct; done 2>/dev/null &")?;
         let over = AtomicBool::new(false);
@@ -175,7 +175,7 @@ impl Typist {
         Ok(longest?.as_secs_f64() * 1_000.0)
     }
 
-    /// How many bytes its QEMU has written.
+    /// Returns the bytes that QEMU has written.
     fn written(&self) -> Result<u64> {
         let counts = std::fs::read_to_string(format!("/proc/{}/io", self.pid))?;
         let written = counts.lines().find_map(|line| line.strip_prefix("write_bytes: "));

@@ -1,4 +1,4 @@
-//! Row 10: from the moment a leader is killed to the next acknowledged change.
+//! Row 10: the time from killing the leader to the next acknowledged write.
 
 use std::time::{Duration, Instant};
 
@@ -12,14 +12,13 @@ use crate::{
     row::writes::{Lock, Maker, Put},
 };
 
-/// Between two attempts.
+/// Interval between attempts.
 const EACH: Duration = Duration::from_millis(20);
-/// No attempt is waited for longer.
+/// Timeout of an attempt.
 const PATIENCE: Duration = Duration::from_secs(1);
-/// Nothing takes longer.
+/// Timeout of the whole failover.
 const LONGEST: Duration = Duration::from_secs(90);
 
-/// Measures the row.
 pub(crate) async fn measure(field: &mut Field, book: &mut Book) -> Result<()> {
     let (mut ours, mut etcd) = (Vec::new(), Vec::new());
     for kill in 0..field.extent.kills {
@@ -45,17 +44,16 @@ async fn kill_ours(field: &mut Field, kill: usize) -> Result<f64> {
     Ok(took)
 }
 
-/// Kills the node that leads, and starts it again once others have gone on. The answer is how long that took them,
-/// seconds.
+/// Kills the leader, and restarts it once the others accept a write. Returns the time until that write, seconds.
 pub(crate) async fn kill_leader(ours: &mut Ours, kill: usize) -> Result<f64> {
     let (nodes, cluster) = (ours.nodes, &mut ours.cluster);
     let leader = cluster.leader().await?.context("there is no leader")?;
     let mut doors: Vec<Door> = Vec::new();
     for node in (0..nodes).filter(|node| *node != leader) {
         let client = cluster.client_with(vec![cluster.access.endpoints[node].clone()], PATIENCE)?;
-        // What is connected and known beforehand takes no time afterwards.
+        // Warm up the connection, so that its setup is not measured.
         Lock::named(Maker::calls(client.clone()), &format!("failover-{kill}-{node}")).ask().await?;
-        // A lock of its own for each attempt: an earlier one may have been granted, unheard.
+        // Use a new lock for each attempt: an earlier one may have been granted without a response.
         doors.push(Box::new(move |attempt| {
             let name = format!("failover-{kill}-{node}-{attempt}");
             Box::new(Lock::named(Maker::calls(client.clone()), &name))
@@ -88,11 +86,11 @@ async fn kill_etcd(field: &mut Field) -> Result<f64> {
     Ok(took)
 }
 
-/// Who makes an attempt at one survivor, by its number.
+/// Creates the request to one surviving node, given the attempt's number.
 type Door = Box<dyn Fn(usize) -> Box<dyn Asker>>;
 
-/// Makes attempts at all survivors, without waiting for those before: one that was made too early may never be
-/// answered. The answer is how long after `begun` the first was, seconds.
+/// Sends attempts to all survivors without waiting for earlier ones, which may never get a response. Returns the time
+/// from `begun` to the first success, seconds.
 async fn until_answered(doors: &[Door], begun: Instant) -> Result<f64> {
     let mut attempts = tokio::task::JoinSet::new();
     let mut next = tokio::time::interval(EACH);

@@ -1,5 +1,5 @@
-//! Row 11: guests on real hypervisors: from being asked for until one is up, and moved while it runs. Beside it `virsh`
-//! has the same done with the same guest on the same hosts, in turn.
+//! Row 11: boot time and live migration on real hypervisors. The baseline is `virsh` with the same guest on the same
+//! hosts, in alternating rounds.
 
 use std::{
     path::Path,
@@ -20,14 +20,14 @@ use crate::{
     twin::{FOREIGN, LOOK, PATIENCE, Twin, until_up},
 };
 
-/// What its guests are booted from.
+/// Name of the guests' image.
 const IMAGE: &str = "tiny";
-/// What its kernel is told: to say each tenth of a second that it runs.
+/// Kernel command line: the guest prints a tick every 100 ms.
 const WORDS: &str = "g.tick=0.1 g.noshell=1";
-/// The guest that is moved, and of which `virsh` gets one more.
+/// Name of the VM that is migrated, and whose definition is copied for `virsh`.
 const MODEL: &str = "model";
 
-/// Measures the row where guests can be had.
+/// Measures the row, if this machine can run guests.
 pub(crate) async fn measure(extent: &Extent, programs: &Path, book: &mut Book) -> Result<()> {
     if let Err(why) = lab::is_possible() {
         println!("11  is not measured: {why}");
@@ -39,34 +39,34 @@ pub(crate) async fn measure(extent: &Extent, programs: &Path, book: &mut Book) -
     cluster.await_voters(NODES).await?;
     guest.import(&cluster, IMAGE)?;
     let mut hosts = Beside { client: cluster.client()?, cluster, home: 0, settle: extent.settle };
-    // It may move, and so not be meant for one host alone.
+    // Do not pin it to a host, since it will be migrated.
     let model = hosts.create(MODEL, "").await?;
     hosts.home = hosts.host_of(MODEL).await?;
     hosts.measure_boots(extent.guests, &model, book).await?;
     hosts.measure_moves(extent.guests, &model, book).await
 }
 
-/// Hosts on which VMs of ours run beside one that nobody of ours knows.
+/// Hosts that run both NovaCron's VMs and a foreign VM.
 struct Beside {
     cluster: Cluster,
     client: Client,
-    /// The host of the model, from 0, on which the others boot too.
+    /// Index of the model VM's host, on which the other guests boot too.
     home: usize,
     settle: Duration,
 }
 
-/// How a move went.
+/// The timings of a migration.
 struct Move {
-    /// From the begin of copying to the switch; of `virsh` all that it does, milliseconds.
+    /// From the start of the copy to the switch. For `virsh`, the whole command.
     took_ms: f64,
-    /// From when it was asked for until the other host executed the guest, milliseconds.
+    /// From the request until the guest runs on the target.
     there_ms: f64,
-    /// For how long nobody executed the guest, milliseconds.
+    /// Downtime: how long the guest ran on neither host.
     down_ms: f64,
 }
 
 impl Beside {
-    /// How long it takes from asking for a guest until it is up.
+    /// Measures the time from the request until the guest is up.
     async fn measure_boots(&self, rounds: usize, model: &str, book: &mut Book) -> Result<()> {
         let (mut ours, mut virsh) = (Vec::new(), Vec::new());
         for round in 0..rounds {
@@ -84,7 +84,7 @@ impl Beside {
         Ok(())
     }
 
-    /// How long a guest takes to another host, there and back.
+    /// Measures migrations back and forth between two hosts.
     async fn measure_moves(&self, rounds: usize, model: &str, book: &mut Book) -> Result<()> {
         let twin = Twin::of(&self.cluster, self.home, model)?;
         twin.boot(&self.cluster, self.home).await?;
@@ -116,7 +116,7 @@ impl Beside {
         Ok(())
     }
 
-    /// Has a VM made at home, and waits until its guest is up. The answer is how long that took, seconds.
+    /// Creates a VM on the model's host and waits until its guest is up. Returns the time taken, seconds.
     async fn boot(&self, name: &str) -> Result<f64> {
         let begun = Instant::now();
         let host = format!("h{}", self.home + 1);
@@ -125,7 +125,7 @@ impl Beside {
         Ok(begun.elapsed().as_secs_f64())
     }
 
-    /// Has a VM made, on this host or any; the answer is its id.
+    /// Creates a VM on `host`, or on any if that is empty. Returns its id.
     async fn create(&self, name: &str, host: &str) -> Result<String> {
         let spec = v1::VmSpec {
             vcpus: 1,
@@ -145,7 +145,7 @@ impl Beside {
         Ok(self.client.call(asked, call).await?.object)
     }
 
-    /// Where a VM is, from 0, once it runs.
+    /// Waits until a VM is running, and returns the index of its host.
     async fn host_of(&self, name: &str) -> Result<usize> {
         let begun = Instant::now();
         loop {
@@ -170,14 +170,14 @@ impl Beside {
         self.ended(&outcome.operation).await.map(drop)
     }
 
-    /// Waits until an operation has done what it is to do.
+    /// Waits for an operation, and fails unless it is `done`.
     async fn ended(&self, operation: &str) -> Result<v1::Operation> {
         let ended = self.client.wait(operation, PATIENCE, |_| ()).await?;
         ensure!(ended.status == "done", "{} is {}: {}", ended.kind, ended.status, ended.message);
         Ok(ended)
     }
 
-    /// Has the model, whose id this is, moved to a host.
+    /// Migrates the model VM, whose id is `id`, to the host `there`.
     async fn migrate(&self, id: &str, there: usize) -> Result<Move> {
         let since_us = now_us()?;
         let asked = v1::MigrateVmRequest {
@@ -197,7 +197,7 @@ impl Beside {
 }
 
 impl Twin {
-    /// Moves it.
+    /// Migrates the guest with `virsh`.
     async fn migrate(&self, cluster: &Cluster, here: usize, there: usize) -> Result<Move> {
         let since_us = now_us()?;
         let daemon = cluster.migration_uri(there).context("there is no hypervisor")?;
@@ -210,8 +210,7 @@ impl Twin {
     }
 }
 
-/// Waits until a host executes a guest. How long that was after `since_us`, and for how long nobody had before,
-/// milliseconds.
+/// Waits until a guest runs on `host`. Returns the time since `since_us` and the downtime, ms.
 async fn went_on(cluster: &Cluster, vm: &str, host: usize, since_us: u64) -> Result<(f64, f64)> {
     let begun = Instant::now();
     loop {

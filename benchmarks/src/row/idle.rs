@@ -1,4 +1,4 @@
-//! Rows 8 and 13: what a node takes when there are VMs and nobody asks for anything, and how soon it serves again.
+//! Rows 8 and 13: the resource usage of an idle node with many VMs, and its restart time.
 
 use std::time::{Duration, Instant};
 
@@ -12,15 +12,14 @@ use crate::{
     row::writes::Put,
 };
 
-/// What is left of a load may take so long to settle: the copy in sled waits a minute for more.
+/// Time for background work to end after a load. The copy in sled waits a minute before it writes.
 pub(crate) const SETTLE: Duration = Duration::from_secs(90);
 
-/// No attempt to read takes longer.
+/// Initial timeout of a read attempt after a restart.
 const EACH: Duration = Duration::from_millis(50);
-/// No start takes longer.
+/// Timeout of a restart.
 const LONGEST: Duration = Duration::from_secs(90);
 
-/// Measures the rows.
 pub(crate) async fn measure(field: &mut Field, book: &mut Book) -> Result<()> {
     let case = format!("{} VMs or values", field.extent.vms);
     let mut put = Put::new(field.channels(1).await?.remove(0));
@@ -49,7 +48,7 @@ pub(crate) async fn measure(field: &mut Field, book: &mut Book) -> Result<()> {
     restart(field, book, &case).await
 }
 
-/// The same of VMs that run, each measured every ten seconds by its host's node.
+/// Measures the same with running VMs, whose usage their nodes sample every 10 s.
 pub(crate) async fn measure_running(ours: &Ours, extent: &Extent, book: &mut Book) -> Result<()> {
     let case = format!("{} VMs that run and are measured", extent.vms);
     tokio::time::sleep(SETTLE.min(extent.idle * 2)).await;
@@ -68,19 +67,20 @@ pub(crate) async fn measure_running(ours: &Ours, extent: &Extent, book: &mut Boo
     Ok(())
 }
 
-/// The highest of all nodes: what a bound holds for one it holds for each.
+/// Keeps only the maximum: if that meets a target, all nodes do.
 fn highest(figures: Vec<f64>) -> Vec<f64> {
     figures.into_iter().max_by(f64::total_cmp).into_iter().collect()
 }
 
-/// Kills a node that follows and starts it again.
+/// Measures and records the restart time of a follower.
 async fn restart(field: &mut Field, book: &mut Book, case: &str) -> Result<()> {
     let took = restarts(&mut field.ours, field.extent.rounds).await?;
     book.alone(8, case, "s from a start to an answered read", took, Aim::AtMost(1.0));
     Ok(())
 }
 
-/// How long it takes each time until a node that follows, and was killed, answers a read, seconds.
+/// Kills and restarts a follower `rounds` times. Returns each time from the start to the first successful read,
+/// seconds.
 pub(crate) async fn restarts(ours: &mut Ours, rounds: usize) -> Result<Vec<f64>> {
     let mut took = Vec::new();
     for _ in 0..rounds {
@@ -91,8 +91,8 @@ pub(crate) async fn restarts(ours: &mut Ours, rounds: usize) -> Result<Vec<f64>>
         let begun = Instant::now();
         cluster.run(follower)?;
         let endpoint = vec![cluster.access.endpoints[follower].clone()];
-        // A client waits longer each time that it is not answered; a fresh one does not. One that is never answered in
-        // time is on a slow machine.
+        // Use a new client for each attempt, to avoid its backoff. The timeout grows, so that a slow machine succeeds
+        // too.
         let patience = || EACH + begun.elapsed() / 20;
         while lab::status(&cluster.client_with(endpoint.clone(), patience())?).await.is_err() {
             ensure!(begun.elapsed() < LONGEST, "it is not ready after {LONGEST:?}");
@@ -102,11 +102,11 @@ pub(crate) async fn restarts(ours: &mut Ours, rounds: usize) -> Result<Vec<f64>>
     Ok(took)
 }
 
-/// What nodes use while nobody asks for anything.
+/// The resource usage of idle nodes.
 pub(crate) struct Idle {
     before: Vec<Used>,
     after: Vec<Used>,
-    /// What the disk was given meanwhile, whoever gave it; absent where nobody counts.
+    /// Data written to the disk by all processes. `None` if the kernel has no statistics for it.
     written_kib: Option<f64>,
     seconds: f64,
 }
@@ -120,12 +120,12 @@ impl Idle {
         Ok(Idle { before, after: Used::of(pids)?, written_kib, seconds })
     }
 
-    /// The memory that the node with the most has, MiB.
+    /// Returns the resident memory of the largest node.
     pub(crate) fn memory_mib(&self) -> Vec<f64> {
         highest(self.after.iter().map(|used| used.memory_mib).collect())
     }
 
-    /// What the busiest node used, percent of a processor.
+    /// Returns the CPU usage of the busiest node, percent of one core.
     pub(crate) fn busiest_percent(&self) -> Vec<f64> {
         highest(self.cpu_percent())
     }
@@ -136,8 +136,8 @@ impl Idle {
     }
 }
 
-/// What the disk below /tmp has been given since the machine began. What the kernel counts for a process may be a
-/// thousand times as much: a page of a large folio counts as the whole of it.
+/// Returns the data written to the disk under /tmp since boot. Per-process counters can be a thousand times too high,
+/// since one dirty page counts as its whole large folio.
 fn disk_kib() -> Option<f64> {
     const SECTORS_PER_KIB: f64 = 2.0;
     let device = rustix::fs::stat("/tmp").ok()?.st_dev;
@@ -146,7 +146,7 @@ fn disk_kib() -> Option<f64> {
     Some(stat.split_whitespace().nth(6)?.parse::<f64>().ok()? / SECTORS_PER_KIB)
 }
 
-/// What a process has used so far.
+/// A process's CPU time so far, and its resident memory.
 struct Used {
     cpu_s: f64,
     memory_mib: f64,
@@ -162,7 +162,7 @@ impl Used {
         let stat = read("stat")?;
         let after_name = stat.rsplit_once(')').context("a stat without a name")?.1;
         let ticks: Vec<f64> = after_name.split_whitespace().flat_map(str::parse).collect();
-        // The state is no number; user and system time are the 14th and the 15th field.
+        // `utime` and `stime` are fields 14 and 15. The pid, name and state are not in `ticks`.
         let cpu_s = (ticks[10] + ticks[11]) / TICKS_PER_S;
         let field = |text: &str, name: &str| -> Option<u64> {
             let line = text.lines().find_map(|line| line.strip_prefix(name))?;

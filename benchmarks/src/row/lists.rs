@@ -1,4 +1,4 @@
-//! Row 5: lists of VMs: the first page with a filter, and all of it.
+//! Row 5: listing VMs, both the first page with a filter and the whole list.
 
 use std::{
     ops::Range,
@@ -18,14 +18,14 @@ use crate::{
     row::writes::{Maker, create},
 };
 
-/// Pages that are asked for.
+/// Number of times that the first page is requested.
 const PAGES: usize = 200;
-/// VMs that are made at a time.
+/// Concurrent clients that create the VMs.
 pub(crate) const MAKERS: usize = 64;
-/// Until what was asked for is so.
+/// Longest wait for the operations to end.
 pub(crate) const PATIENCE: Duration = Duration::from_secs(300);
 
-/// Measures the row; the VMs stay for those after it.
+/// Measures the row. The VMs remain for later rows.
 pub(crate) async fn measure(field: &Field, book: &mut Book) -> Result<()> {
     let vms = field.extent.vms;
     make(&field.clients(MAKERS).await?, 0..vms, true).await?;
@@ -36,8 +36,7 @@ pub(crate) async fn measure(field: &Field, book: &mut Book) -> Result<()> {
     Ok(())
 }
 
-/// How long the first page of 100 with a filter takes, all but one in twenty, and the whole list each time,
-/// milliseconds.
+/// Returns the p95 latency of a filtered first page of 100 VMs, and the time for the whole list in each round, ms.
 pub(crate) async fn times(ours: &Ours, vms: usize, rounds: usize) -> Result<(f64, Vec<f64>)> {
     let client = ours.clients(1).await?.remove(0);
     let mut pages = Vec::new();
@@ -73,7 +72,7 @@ pub(crate) async fn times(ours: &Ours, vms: usize, rounds: usize) -> Result<(f64
     Ok((p95, whole))
 }
 
-/// Makes VMs with these numbers, each client its part.
+/// Creates the VMs with these numbers, spread over the clients.
 pub(crate) async fn make(clients: &[Client], vms: Range<usize>, stopped: bool) -> Result<()> {
     let mut makers = tokio::task::JoinSet::new();
     let step = clients.len();

@@ -1,5 +1,5 @@
-//! Row 6: many VMs that are wanted at once: how soon each has a host, for certain, and how soon all of them run. What
-//! they cost then is told with row 13.
+//! Row 6: starting many VMs at once. Measures the time until all are durably placed, and until all are running. Their
+//! idle cost afterwards goes into rows 8 and 13.
 
 use std::{
     path::PathBuf,
@@ -22,9 +22,9 @@ use crate::{
     },
 };
 
-/// Simulated hosts of each of the three nodes.
+/// Simulated hosts per node.
 const HOSTS_EACH: usize = 34;
-/// What Nomad placed when it was given a million containers on 5,000 real hosts, as its makers published.
+/// Nomad's published placement rate for a million containers on 5,000 real hosts.
 const NOMAD_PER_S: f64 = 3_750.0;
 
 /// Measures the row, on a cluster of its own.
@@ -33,8 +33,8 @@ pub(crate) async fn measure(extent: &Extent, programs: PathBuf, book: &mut Book)
     let client = ours.clients(1).await?.remove(0);
     let hosts = hosts(&client).await?;
     let case = format!("{} VMs on {} hosts", extent.vms, hosts.len());
-    // Nothing is placed before all are wanted. Then hosts are opened one after the other, and what is placed is
-    // made and started beside the placing.
+    // Cordon all hosts until all VMs exist, then uncordon them one by one. Placed VMs are prepared and started while
+    // placement continues.
     for host in &hosts {
         schedule(&client, host, false).await?;
     }
@@ -60,7 +60,7 @@ async fn hosts(client: &Client) -> Result<Vec<String>> {
     Ok(listed.hosts.into_iter().map(|host| host.name).collect())
 }
 
-/// Lets VMs come to a host, or not.
+/// Uncordons or cordons a host.
 async fn schedule(client: &Client, host: &str, open: bool) -> Result<()> {
     let request =
         v1::ScheduleHostRequest { mutation: client.mutation().await?, host: host.to_owned() };
@@ -72,7 +72,7 @@ async fn schedule(client: &Client, host: &str, open: bool) -> Result<()> {
     Ok(())
 }
 
-/// Waits until no VM is of this kind.
+/// Waits until no VM matches the filter.
 async fn none(client: &Client, filter: &str) -> Result<()> {
     let begun = Instant::now();
     loop {

@@ -1,5 +1,5 @@
-//! Row 4: reads and changes at a fixed rate, for minutes. Each is asked when it is time to, whether or not those before
-//! it have been answered: an answer that is late makes those after it late.
+//! Row 4: reads and writes at a fixed rate, for minutes. Latency counts from each request's scheduled time, so a slow
+//! response also counts against the requests that it delays.
 
 use anyhow::Result;
 use async_trait::async_trait;
@@ -16,14 +16,13 @@ use crate::{
     row::writes::{Maker, update},
 };
 
-/// What is asked each second.
+/// Requests per second.
 pub(crate) const PER_S: u32 = 10_000;
-/// Of a hundred, so many are reads.
 const READS_PERCENT: u8 = 90;
-/// Who ask, in turn.
+/// Number of clients.
 const ASKERS: usize = 256;
 
-/// Measures the row, on the VMs that were made for the lists.
+/// Measures the row, using the VMs that were created for row 5.
 pub(crate) async fn measure(field: &Field, book: &mut Book) -> Result<()> {
     let extent = &field.extent;
     field.etcd.pause()?;
@@ -39,13 +38,13 @@ pub(crate) async fn measure(field: &Field, book: &mut Book) -> Result<()> {
     Ok(())
 }
 
-/// The clients of this row, in a cluster with so many VMs.
+/// Returns this row's clients, for a cluster with `vms` VMs.
 pub(crate) async fn askers(ours: &Ours, vms: usize) -> Result<Askers> {
     let clients = ours.many_clients(ASKERS).await?.into_iter();
     Ok(clients.map(|client| Box::new(Mixed::new(client, vms, READS_PERCENT)) as _).collect())
 }
 
-/// Reads a VM of those that were made for the lists, or changes its label.
+/// Reads a random one of row 5's VMs, or changes its label.
 pub(crate) struct Mixed {
     client: Client,
     maker: Maker,
@@ -54,7 +53,6 @@ pub(crate) struct Mixed {
 }
 
 impl Mixed {
-    /// Of so many VMs, and so many reads of a hundred.
     pub(crate) fn new(client: Client, vms: usize, reads_percent: u8) -> Mixed {
         Mixed { maker: Maker::calls(client.clone()), client, vms, reads_percent }
     }

@@ -1,4 +1,4 @@
-//! Row 7: decisions of the planner by itself, with the reasons for those that fit nowhere.
+//! Row 7: the throughput of the planner alone.
 
 use std::{sync::Arc, time::Instant};
 
@@ -22,12 +22,11 @@ use crate::{
     field::Extent,
 };
 
-/// So many hosts, and what is to be reached with them.
+/// Numbers of hosts, and the target placements per second.
 const AIMS: [(u64, f64); 2] = [(1_000, 50_000.0), (10_000, 20_000.0)];
-/// VMs that are placed.
+/// Number of VMs to place.
 const VMS: u64 = 10_000;
 
-/// Measures the row.
 pub(crate) fn measure(extent: &Extent, book: &mut Book) -> Result<()> {
     for (hosts, aim) in AIMS {
         let (hosts, vms) = (hosts / extent.fewer, VMS / extent.fewer);
@@ -48,7 +47,7 @@ pub(crate) fn id<K: TypedUuidKind>(number: u64) -> TypedUuid<K> {
     TypedUuid::from_untyped_uuid(uuid::Uuid::from_u128(number.into()))
 }
 
-/// A cluster with so many hosts that are empty, and so many VMs that have none.
+/// Returns a state with `hosts` empty hosts and `vms` unplaced VMs.
 pub(crate) fn world(hosts: u64, vms: u64) -> Result<State> {
     let mut state = State::default();
     let founding = Founding {

@@ -1,4 +1,4 @@
-//! Row 3: reads that see everything acknowledged before them, and reads of what the node knows.
+//! Row 3: linearizable and stale reads.
 
 use anyhow::{Result, ensure};
 use async_trait::async_trait;
@@ -16,10 +16,9 @@ use crate::{
     row::writes::{Lock, Maker, Put},
 };
 
-/// How many times etcd's linearizable reads are to be, and stale ones.
+/// Whether reads are stale, their name, and the target as a multiple of etcd's throughput.
 const AIMS: [(bool, &str, f64); 2] = [(false, "linearizable", 1.5), (true, "stale", 2.0)];
 
-/// Measures the row.
 pub(crate) async fn measure(field: &Field, book: &mut Book) -> Result<()> {
     let maker = Maker::calls(field.clients(1).await?.remove(0));
     Lock::named(maker, KEY).ask().await?;
@@ -53,7 +52,7 @@ impl Get {
     }
 }
 
-/// What is got: it was put before.
+/// The etcd key and the lock that are read.
 pub(crate) const KEY: &str = "read";
 
 #[async_trait]

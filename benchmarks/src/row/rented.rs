@@ -1,5 +1,5 @@
-//! Row 16: rented machines. One provider falls ill, and VMs on own hosts and at another provider are started and stopped
-//! meanwhile; and what it takes to look at all machines of a zone.
+//! Row 16: rented machines. Measures starts and stops on the cluster's own hosts and at a healthy provider while
+//! another provider is failing, and the cost of sweeping a zone.
 
 mod openstack;
 mod sweep;
@@ -32,16 +32,16 @@ use crate::{
     row::{lists::PATIENCE, writes::spec},
 };
 
-/// The provider that stays well, and the one that does not.
+/// Names of the healthy and the failing provider.
 const WELL: &str = "well";
 const SICK: &str = "sick";
-/// VMs on own hosts, and operations on them per second.
+/// VMs on the cluster's own hosts, and operations on them per second.
 const OWN: (usize, u32) = (16, 40);
-/// The same at the provider that stays well: a cloud is asked ten things a second at most.
+/// VMs and operations per second at the healthy provider. A cloud gets at most ten requests a second.
 const RENTED: (usize, u32) = (4, 1);
-/// VMs at the other one: more than there are workers.
+/// VMs at the failing provider: more than there are workers.
 const WAITING: usize = 16;
-/// The most that a machine may cost, and all of them, millionths of a US dollar per hour.
+/// Price limits per machine and in total, millionths of a US dollar per hour.
 const PRICES: (u64, u64) = (1_000, 1_000_000);
 
 /// Measures the row, on a cluster of its own.
@@ -49,7 +49,7 @@ pub(crate) async fn measure(extent: &Extent, programs: PathBuf, book: &mut Book)
     sweep::measure(extent, book).await?;
     let scene = Scene::set(programs).await?;
     let mut seen: [[Vec<f64>; 2]; 2] = Default::default();
-    // A short run only shows that it works.
+    // A smoke test uses only one fault.
     let faults = if extent.rounds > 1 { Fault::ALL.len() } else { 1 };
     for fault in Fault::ALL.into_iter().take(faults) {
         for (turn, fault) in [None, Some(fault)].into_iter().enumerate() {
@@ -64,12 +64,12 @@ pub(crate) async fn measure(extent: &Extent, programs: PathBuf, book: &mut Book)
     Ok(())
 }
 
-/// A cluster with VMs on own hosts and at two providers.
+/// A cluster with VMs on its own hosts and at two providers.
 struct Scene {
     ours: Ours,
     own: Vec<Arc<Vm>>,
     rented: Vec<Arc<Vm>>,
-    /// Those at the provider that falls ill.
+    /// The VMs at the failing provider.
     waiting: Vec<Arc<Vm>>,
     sick: OpenStack,
     _well: OpenStack,
@@ -91,8 +91,8 @@ impl Scene {
         Ok(Scene { ours, own, rented, waiting, sick, _well: well })
     }
 
-    /// Has all VMs of the one provider rebooted while it has a fault, or none. The answer is the p99 of what is asked for
-    /// meanwhile, on own hosts and at the other provider, milliseconds.
+    /// Injects `fault`, if any, at the failing provider and reboots its VMs. Returns the p99 latency of starts and
+    /// stops meanwhile, on the cluster's own hosts and at the healthy provider, ms.
     async fn play(&self, fault: Option<Fault>, lasting: Duration) -> Result<[f64; 2]> {
         self.ours.settled(PATIENCE).await?;
         self.sick.suffer(fault);
@@ -116,7 +116,7 @@ async fn create_data_key(client: &Client) -> Result<()> {
     Ok(())
 }
 
-/// Adds the account at a cloud, which has the image that VMs name.
+/// Adds a cloud as a provider, and maps the VMs' image.
 async fn add(client: &Client, name: &str, cloud: &OpenStack) -> Result<()> {
     let asked = v1::CreateProviderRequest {
         mutation: client.mutation().await?,
@@ -142,7 +142,7 @@ async fn add(client: &Client, name: &str, cloud: &OpenStack) -> Result<()> {
     Ok(())
 }
 
-/// Lets VMs be rented at both.
+/// Allows the default project to rent from both providers.
 async fn offer(client: &Client) -> Result<()> {
     let providers = [WELL, SICK].map(|provider| v1::RentOffer {
         provider: provider.to_owned(),
@@ -160,7 +160,7 @@ async fn offer(client: &Client) -> Result<()> {
     Ok(())
 }
 
-/// Makes so many VMs that run at a provider, or on own hosts.
+/// Creates `count` running VMs at a provider, or on the cluster's own hosts.
 async fn create(ours: &Ours, count: usize, provider: Option<&str>) -> Result<Vec<Arc<Vm>>> {
     let spec = match provider {
         None => spec(0),
@@ -192,7 +192,7 @@ async fn create(ours: &Ours, count: usize, provider: Option<&str>) -> Result<Vec
     Ok(vms)
 }
 
-/// A VM, and who asks for something of it.
+/// A VM and the client that controls it.
 struct Vm {
     client: Client,
     name: String,
@@ -200,7 +200,7 @@ struct Vm {
 }
 
 impl Vm {
-    /// Asks for a reboot, and does not wait for it.
+    /// Requests a reboot without waiting for it.
     async fn reboot(&self) -> Result<()> {
         let (mutation, vm) = (self.client.mutation().await?, self.name.clone());
         let asked = v1::RebootVmRequest { mutation, vm, ..Default::default() };
@@ -216,7 +216,7 @@ impl Vm {
     }
 }
 
-/// Stops a VM that runs, and starts one that does not. Each time it waits until that is so.
+/// Alternately stops and starts a VM, waiting for each operation.
 struct Switch(Arc<Vm>);
 
 fn switches(vms: &[Arc<Vm>]) -> Askers {

@@ -1,5 +1,4 @@
-//! Row 8: how long changes take while snapshots are written, one after the other on every node, beside a cluster that
-//! writes none meanwhile.
+//! Row 8: write latency while every node builds snapshots continuously, compared with a cluster that builds none.
 
 use std::path::Path;
 
@@ -17,15 +16,14 @@ use crate::{
     },
 };
 
-/// What is changed each second.
+/// Writes per second.
 const PER_S: u32 = 1_000;
-/// After so many entries a snapshot is due: the next one as soon as one is ready.
+/// A snapshot threshold, in entries, so low that the next snapshot is always due.
 const ALWAYS: u64 = 100;
 
-/// How many loads of other rows one lasts: a slowest hundredth is much of chance.
+/// Multiple of the usual load duration, since the p99 of a short load is noisy.
 const LONGER: u32 = 3;
 
-/// Measures this part of the row.
 pub(crate) async fn measure(extent: &Extent, programs: &Path, book: &mut Book) -> Result<()> {
     let (always, seldom) =
         (start(extent, programs, Some(ALWAYS)).await?, start(extent, programs, None).await?);
@@ -46,7 +44,7 @@ pub(crate) async fn measure(extent: &Extent, programs: &Path, book: &mut Book) -
     Ok(())
 }
 
-/// A cluster with VMs that stands still.
+/// Starts a cluster, creates its VMs, and suspends it.
 async fn start(extent: &Extent, programs: &Path, snapshot_entries: Option<u64>) -> Result<Ours> {
     let options = Ours::options(NODES, Hosts::Simulated, programs.to_owned());
     let ours = Ours::of(ClusterOptions { snapshot_entries, ..options }).await?;

@@ -1,4 +1,4 @@
-//! Row 14: what it costs that traces are told, as many as by default: the same cluster beside itself.
+//! Row 14: the overhead of tracing at the default sampling rate, compared with a cluster without tracing.
 
 use std::{net::SocketAddr, path::PathBuf};
 
@@ -19,12 +19,11 @@ use crate::{
     row::writes::{Lock, Maker},
 };
 
-/// With how many clients.
 const CLIENTS: usize = 64;
-/// Of them share one connection.
+/// Clients that share one connection.
 const CLIENTS_OF_CONNECTION: usize = 8;
 
-/// Takes spans, and has no use for them.
+/// A collector that discards spans.
 struct Sink;
 
 #[tonic::async_trait]
@@ -37,7 +36,6 @@ impl TraceService for Sink {
     }
 }
 
-/// Measures the row.
 pub(crate) async fn measure(extent: &Extent, programs: PathBuf, book: &mut Book) -> Result<()> {
     let listener = TcpListener::bind("127.0.0.1:0").await?;
     let collector: SocketAddr = listener.local_addr()?;
@@ -49,7 +47,7 @@ pub(crate) async fn measure(extent: &Extent, programs: PathBuf, book: &mut Book)
     traced.pause()?;
     let silent = Ours::start(programs).await?;
     let (mut with, mut without): (Vec<Seen>, Vec<Seen>) = Default::default();
-    // Each has its turn as the first.
+    // Alternate which cluster goes first.
     for round in 0..extent.rounds * 2 {
         let (one, other) = if round % 2 == 0 { (&silent, &traced) } else { (&traced, &silent) };
         for cluster in [one, other] {

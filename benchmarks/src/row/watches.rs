@@ -1,4 +1,4 @@
-//! Row 9: many who watch everything, while it changes: how late each hears of a change, and that each hears of all.
+//! Row 9: many watchers of all changes. Measures the delay of events, and checks that no watcher misses any.
 
 use std::{
     sync::{
@@ -22,16 +22,15 @@ use crate::{
     row::writes::{Maker, Put, create, update},
 };
 
-/// Changes each second, and how often that is taken.
+/// Writes per second, and the number of rounds.
 const CHANGES: [(u32, usize); 2] = [(100, 3), (MORE, 1)];
-/// More than the machine can tell. Ours is measured alone: etcd then makes ten a second.
+/// A rate that overloads the machine. Only NovaCron is measured at it: etcd then manages ten writes a second.
 const MORE: u32 = 1_000;
-/// Who make them.
+/// Number of writing clients.
 const CHANGERS: usize = 32;
-/// How long after the last change its news may come: what has not come then is lost.
+/// Events that have not arrived this long after the last write count as lost.
 const PATIENCE: Duration = Duration::from_secs(20);
 
-/// Measures the row.
 pub(crate) async fn measure(field: &Field, book: &mut Book) -> Result<()> {
     let begun = Instant::now();
     let watchers = field.extent.watchers;
@@ -45,7 +44,7 @@ pub(crate) async fn measure(field: &Field, book: &mut Book) -> Result<()> {
             field.etcd.pause()?;
             let revision = field.ours.revision().await?;
             let clients = field.clients(watchers).await?;
-            // What everybody hears of first.
+            // Create the event that confirms to each watcher that its watch has started.
             let maker = Maker::calls(clients[0].clone());
             create(&maker, &format!("first-{changes}-{round}"), true).await?;
             let mut follow: Vec<Box<dyn Follow>> = Vec::new();
@@ -72,7 +71,7 @@ pub(crate) async fn measure(field: &Field, book: &mut Book) -> Result<()> {
             let put = |channel| Box::new(Stamp { put: Put::new(channel), begun }) as _;
             match watched(follow, channels.map(put).collect(), changes, field, begun).await {
                 Ok(seen) => etcd.push(seen),
-                // Under this load it sometimes gives up on a change, which says nothing of ours.
+                // etcd sometimes fails a write under this load. That does not invalidate NovaCron's result.
                 Err(error) => eprintln!("etcd has no figure of this round: {error:#}"),
             }
             field.ours.resume(field.extent.settle).await?;
@@ -92,20 +91,20 @@ pub(crate) async fn measure(field: &Field, book: &mut Book) -> Result<()> {
     Ok(())
 }
 
-/// What watchers saw.
+/// The statistics of one round.
 struct Watched {
     p50_ms: f64,
     p99_ms: f64,
-    /// Changes that were made, per second.
+    /// Completed writes per second.
     per_s: f64,
-    /// How many changes did not come to how many watchers.
+    /// Missed events, summed over all watchers.
     lost: u64,
 }
 
-/// Somebody who watches.
+/// A watcher.
 #[async_trait]
 trait Follow: Send {
-    /// When what came now was asked for, microseconds since the row began; nothing of what nobody asked for here.
+    /// Waits for events, and returns the request times of their writes, µs since the row began. Skips other events.
     async fn next(&mut self) -> Result<Vec<u64>>;
 }
 
@@ -128,7 +127,7 @@ async fn watched(
                 if seen >= expected.load(Ordering::Relaxed) {
                     return anyhow::Ok((times, seen));
                 }
-                // Nobody says that the last change was made, so it looks from time to time.
+                // Nothing signals the last write, so wake up periodically to check.
                 let came = tokio::time::timeout(Duration::from_millis(500), one.next()).await;
                 for asked_us in came.unwrap_or_else(|_| Ok(Vec::new()))? {
                     let late_us = micros(begun).saturating_sub(asked_us);
@@ -163,7 +162,7 @@ fn micros(begun: Instant) -> u64 {
     u64::try_from(begun.elapsed().as_micros()).unwrap_or(u64::MAX)
 }
 
-/// Changes a VM's label to the time.
+/// Writes the current time into a VM's label.
 struct Change {
     maker: Maker,
     vm: String,
@@ -177,15 +176,15 @@ impl Asker for Change {
     }
 }
 
-/// Puts the time.
+/// Writes the current time to an etcd key.
 struct Stamp {
     put: Put,
     begun: Instant,
 }
 
-/// Keys that are watched.
+/// Prefix of the watched keys and VMs.
 const PREFIX: &str = "watched-";
-/// The end of their range.
+/// End of etcd's key range for that prefix.
 const PREFIX_END: &str = "watched.";
 
 #[async_trait]
@@ -199,7 +198,7 @@ impl Asker for Stamp {
 struct Ours(client::Watch);
 
 impl Ours {
-    /// Watches from a revision after which something has changed: the watch has begun when that is told.
+    /// Starts a watch from a revision that has a later event. Receiving that event confirms that the watch is running.
     async fn begin(client: &Client, since_revision: u64) -> Result<Ours> {
         let kinds = vec!["vm".to_owned()];
         let request = v1::WatchRequest { since_revision, kinds, ..Default::default() };
@@ -218,7 +217,7 @@ impl Follow for Ours {
             let vm = change.vm.as_ref().filter(|vm| vm.name.starts_with(PREFIX))?;
             vm.spec.as_ref()?.labels.get("turn")?.parse().ok()
         });
-        // As they are made.
+        // The label is 0 when a VM is created.
         Ok(labels.filter(|asked_us| *asked_us > 0).collect())
     }
 }
@@ -229,7 +228,7 @@ impl Etcd {
     async fn begin(channel: Channel) -> Result<Etcd> {
         let create = WatchCreateRequest { key: PREFIX.into(), range_end: PREFIX_END.into() };
         let asked = api::WatchRequest { request_union: Some(RequestUnion::CreateRequest(create)) };
-        // The stream of requests must not end: the watch would.
+        // Keep the request stream open, or the watch ends.
         let requests = futures_util::StreamExt::chain(
             futures_util::stream::iter([asked]),
             futures_util::stream::pending(),

@@ -1,5 +1,4 @@
-//! Rows 1 and 2: acknowledged changes, each synced on a majority's disks before it is answered; each as a call, and over
-//! streams.
+//! Rows 1 and 2: writes that are synced on a majority before they are acknowledged, as unary calls and over streams.
 
 use std::path::Path;
 
@@ -23,11 +22,11 @@ use crate::{
     row::lists::PATIENCE,
 };
 
-/// How many times etcd's it is to be, with so many clients at a time.
+/// Numbers of clients, and the target as a multiple of etcd's throughput.
 const AIMS: [(usize, f64); 4] = [(1, 1.0), (16, 1.3), (64, 1.5), (256, 1.5)];
-/// The same, over streams.
+/// The target multiple for streams.
 const STREAMED: f64 = 5.0;
-/// Over how many streams changes come.
+/// Number of streams that the clients share.
 const STREAMS: usize = 8;
 
 /// Measures row 1.
@@ -40,7 +39,7 @@ pub(crate) async fn measure(programs: &Path, extent: &Extent, book: &mut Book) -
     }
     drop(field);
     for clients in &extent.clients {
-        // Those before have left VMs; a cluster and its hosts have room for so many.
+        // Use a new cluster each time: the VMs of earlier loads would exhaust its limits and its hosts' capacity.
         let field = Field::start(programs.to_owned(), extent.clone()).await?;
         measure_calls(&field, "create", *clients, book).await?;
     }
@@ -57,12 +56,12 @@ async fn measure_calls(field: &Field, kind: &str, clients: usize, book: &mut Boo
     both.write_changes(book, 1, &format!("{kind}, {clients} clients"), aim)
 }
 
-/// Measures row 2: many clients whose changes go over few streams, beside as many whose values are puts of their own.
+/// Measures row 2: many clients that share a few streams, compared with as many etcd clients that make unary puts.
 pub(crate) async fn measure_streams(field: &mut Field, book: &mut Book) -> Result<()> {
     let clients = field.extent.clients.iter().copied().max().unwrap_or(1);
     for kind in ["lock", "label", "create"] {
         if kind == "create" {
-            // As many as may wait for their hosts, and a cluster may have.
+            // Shorten the load, to stay within the limits of unplaced VMs and of VMs per cluster.
             field.extent.lasting = field.extent.lasting.divided(3);
         }
         let field = &*field;
@@ -96,7 +95,7 @@ pub(crate) async fn askers(
     Ok(askers)
 }
 
-/// Loads one and the other; etcd with puts of as many bytes as each change takes in our log.
+/// Loads both clusters. etcd's values are as large as each write is in NovaCron's log.
 async fn beside_puts(
     field: &Field,
     clients: usize,
@@ -109,7 +108,7 @@ async fn beside_puts(
     field.drive_both(ours, puts).await
 }
 
-/// Has changes made: each by a call, or over a stream.
+/// Sends writes, as unary calls or over a stream.
 #[derive(Clone)]
 pub(crate) struct Maker {
     client: Client,
@@ -158,11 +157,11 @@ impl Maker {
     }
 }
 
-/// Bytes of a value that is put where it is not what is measured: fewer than any change of ours takes in the log.
+/// Size of etcd's values outside rows 1 and 2. It is smaller than any write in NovaCron's log.
 const VALUE_BYTES: usize = 256;
-/// Keys that are put, in turn.
+/// Number of keys, from which each put picks one at random.
 const KEYS: usize = 10_000;
-/// How long a lock is held at most.
+/// TTL of the locks.
 const TTL_MS: u64 = 3_600_000;
 
 /// Puts values into etcd.
@@ -176,18 +175,16 @@ impl Put {
         Put::of_bytes(channel, VALUE_BYTES)
     }
 
-    /// Whose values have so many bytes.
     fn of_bytes(channel: Channel, bytes: usize) -> Put {
         Put { channel: KvClient::new(channel), value: vec![b'x'; bytes] }
     }
 
-    /// Puts a value that begins with a number.
+    /// Puts a value that starts with `stamp`.
     pub(crate) async fn put_stamped(&mut self, key: String, stamp: u64) -> Result<()> {
         self.value[..8].copy_from_slice(&stamp.to_le_bytes());
         self.put(key).await
     }
 
-    /// Puts one value.
     pub(crate) async fn put(&mut self, key: String) -> Result<()> {
         let (key, value) = (key.into_bytes(), self.value.clone());
         self.channel.put(PutRequest { key, value }).await?;
@@ -202,7 +199,7 @@ impl Asker for Put {
     }
 }
 
-/// Takes a lock of its own and gives it back, in turn.
+/// Alternately acquires and releases its own lock.
 pub(crate) struct Lock {
     maker: Maker,
     lock: String,
@@ -236,13 +233,13 @@ impl Asker for Lock {
         };
         let held = v1::HeldLockRequest { mutation, lock, fence, ..Default::default() };
         self.maker.make(Change::ReleaseLock(held)).await?;
-        // Not before: what is not known to be given back may still be held.
+        // Clear it only after success: until then the lock may still be held.
         self.fence = None;
         Ok(())
     }
 }
 
-/// A small VM; only the cluster's state is to be measured.
+/// Returns the spec of a tiny VM, so that only the control plane is measured.
 pub(crate) fn spec(label: u64) -> v1::VmSpec {
     v1::VmSpec {
         vcpus: 1,
@@ -253,7 +250,7 @@ pub(crate) fn spec(label: u64) -> v1::VmSpec {
     }
 }
 
-/// Changes a label of a VM of its own.
+/// Repeatedly changes a label of its own VM.
 pub(crate) struct Label {
     maker: Maker,
     vm: String,
@@ -261,13 +258,13 @@ pub(crate) struct Label {
 }
 
 impl Label {
-    /// Makes the VM first.
+    /// Creates the VM first.
     pub(crate) async fn new(maker: Maker, vm: String) -> Result<Label> {
         create(&maker, &vm, true).await?;
         Ok(Label::of(maker, vm))
     }
 
-    /// Of a VM that is there.
+    /// Uses an existing VM.
     pub(crate) fn of(maker: Maker, vm: String) -> Label {
         Label { maker, vm, turn: 0 }
     }
@@ -293,7 +290,7 @@ pub(crate) async fn update(maker: &Maker, vm: &str, label: u64) -> Result<()> {
     Ok(())
 }
 
-/// Makes VMs.
+/// Creates a stopped VM with each request.
 pub(crate) struct Create {
     maker: Maker,
     prefix: String,
@@ -314,7 +311,6 @@ impl Asker for Create {
     }
 }
 
-/// Makes a VM.
 pub(crate) async fn create(maker: &Maker, name: &str, stopped: bool) -> Result<()> {
     let asked = v1::CreateVmRequest {
         mutation: maker.mutation().await?,

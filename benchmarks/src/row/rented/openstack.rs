@@ -1,4 +1,4 @@
-//! A small OpenStack on this machine that can fall ill: as much of Keystone and nova as the driver asks for.
+//! A local mock of OpenStack with fault injection. It implements the parts of Keystone and Nova that the driver uses.
 
 use std::{
     collections::BTreeMap,
@@ -22,19 +22,19 @@ use tokio::{net::TcpListener, task::JoinHandle};
 pub(super) const REGION: &str = "north";
 /// The only machine type.
 const FLAVOR: &str = "small";
-/// How long a machine takes that is made, started, stopped or rebooted.
+/// Time that a machine takes to be created, started, stopped or rebooted.
 const MOMENT: Duration = Duration::from_millis(600);
 
-/// What a cloud does that is ill.
+/// A fault to inject.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Fault {
-    /// It takes requests, and never answers.
+    /// Accepts requests, but never responds.
     Silence,
-    /// Each answer is status 500.
+    /// Responds with status 500.
     Breakdown,
-    /// Each answer is a page for people, with the status of a success.
+    /// Responds with an HTML page and status 200.
     Page,
-    /// It wants fewer requests, however few there are.
+    /// Responds with status 429.
     Throttling,
 }
 
@@ -54,7 +54,7 @@ impl Fault {
     }
 }
 
-/// A cloud that is served until this is dropped.
+/// The mock server, which runs until it is dropped.
 pub(super) struct OpenStack {
     address: SocketAddr,
     world: Arc<Mutex<World>>,
@@ -68,7 +68,7 @@ struct World {
 }
 
 struct Server {
-    /// What was asked for.
+    /// The `server` object of the create request.
     wanted: Value,
     status: &'static str,
     changed: Instant,
@@ -83,7 +83,7 @@ impl OpenStack {
         Ok(OpenStack { address, world, serving })
     }
 
-    /// The file that it hands out for its only user.
+    /// Returns the openrc file of its only user.
     pub(super) fn openrc(&self) -> String {
         format!(
             "export OS_AUTH_URL=http://{}/v3\nexport OS_REGION_NAME={REGION}\nexport OS_PROJECT_NAME=bench\n\
@@ -92,7 +92,7 @@ impl OpenStack {
         )
     }
 
-    /// Has it fall ill, or recover.
+    /// Injects a fault, or heals it with `None`.
     pub(super) fn suffer(&self, fault: Option<Fault>) {
         lock(&self.world).fault = fault;
     }
@@ -130,7 +130,7 @@ async fn answer(
     }
 }
 
-/// What Keystone says. Each cloud is an account of its own.
+/// Returns Keystone's token response. Each mock has its own project id.
 fn token(address: SocketAddr) -> Value {
     let url = format!("http://{address}");
     let endpoint = json!([{ "interface": "public", "region_id": REGION, "url": url }]);
@@ -145,7 +145,7 @@ fn token(address: SocketAddr) -> Value {
 }
 
 impl World {
-    /// What nova answers, if there is what is asked for.
+    /// Returns Nova's response; `None` for 404.
     fn nova(&mut self, method: &str, path: &[&str], asked: &Value) -> Option<Value> {
         match (method, path) {
             ("GET", ["os-availability-zone"]) => {

@@ -1,5 +1,5 @@
-//! What a node works when it looks at all machines of a zone and each of them has changed: they are listed, compared with
-//! the cluster's state, and reported.
+//! The CPU time of sweeping a zone in which every machine has changed: listing the machines, comparing them with the
+//! state, and applying the reports.
 
 use std::{sync::Arc, time::Duration};
 
@@ -33,10 +33,9 @@ use crate::{
 const VMS: u64 = 10_000;
 const REGION: &str = "north";
 const ZONE: &str = "north-a";
-/// Price of each machine, millionths an hour.
+/// Price of each machine, millionths of a US dollar per hour.
 const PRICE: u64 = 10_000;
 
-/// Measures it.
 pub(super) async fn measure(extent: &Extent, book: &mut Book) -> Result<()> {
     let vms = VMS / extent.fewer;
     let rented = rent(vms)?;
@@ -58,12 +57,12 @@ pub(super) async fn measure(extent: &Extent, book: &mut Book) -> Result<()> {
     Ok(())
 }
 
-/// How long this process has worked, on all processors together.
+/// Returns the CPU time of this process.
 fn worked() -> Result<Duration> {
     Ok(Duration::try_from(clock_gettime(ClockId::ProcessCPUTime))?)
 }
 
-/// What is there and not in the state, as the host's actor compares it.
+/// Returns reports for the machines that differ from the state, as the host's actor would.
 async fn compare(state: &State, zone: &ZoneDriver) -> Result<Vec<Report>> {
     let seen = zone.observe_all().await?;
     let reports = seen.instances.iter().filter_map(|seen| {
@@ -75,7 +74,7 @@ async fn compare(state: &State, zone: &ZoneDriver) -> Result<Vec<Report>> {
     Ok(reports.collect())
 }
 
-/// The zone, in which all machines run that the state has. Its driver knows none of them yet.
+/// Returns a new driver, with no machines cached, for a zone in which all of the state's machines are running.
 fn zone(state: &State) -> Result<ZoneDriver> {
     let (cloud, cluster) = (Simulated::new("bench", REGION), id(1));
     for instance in state.instances.values() {
@@ -100,7 +99,7 @@ fn zone(state: &State) -> Result<ZoneDriver> {
     Ok(ZoneDriver::new(region, ZONE.to_owned(), cluster, left))
 }
 
-/// A cluster that has just placed so many VMs in the zone.
+/// Returns a state with `vms` VMs just placed in the zone.
 fn rent(vms: u64) -> Result<State> {
     let (admin, node) = (Principal::Credential(id(1)), Principal::Node(1));
     let mut state = world(0, 0)?;
