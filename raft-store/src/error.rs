@@ -17,7 +17,7 @@ pub enum DamageError {
         file: PathBuf,
         /// Offset of the damage, bytes.
         offset: u64,
-        /// What is wrong.
+        /// A description of the problem.
         what: String,
     },
     /// A file is intact, but a newer release wrote it.
@@ -37,7 +37,7 @@ pub enum DamageError {
     Inconsistent {
         /// The directory.
         directory: PathBuf,
-        /// What is wrong.
+        /// A description of the problem.
         what: String,
     },
     /// Another process uses the directory.

@@ -150,9 +150,9 @@ pub enum Payload {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct LogEntry {
-    /// Its log id.
+    /// The log id: term, leader and index.
     pub at: Position,
-    /// Its content.
+    /// A proposal, a membership change, or blank.
     pub payload: Payload,
 }
 

@@ -21,7 +21,7 @@ pub(super) struct Pace {
 /// The entries that are not in the copy yet.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Waiting {
-    /// Their number.
+    /// Number of pending entries.
     pub(super) entries: u64,
     /// Number of most recent entries whose events are still in the ring buffer.
     pub(super) known: u64,

@@ -53,7 +53,7 @@ impl RaftNetworkFactory<TypeConfig> for Network {
     }
 }
 
-/// What openraft sends over a connection.
+/// The kind of requests that openraft sends over a connection.
 enum Purpose {
     Entries,
     /// Holds the stream of the last heartbeat, for reuse.
