@@ -37,13 +37,13 @@ const BUDGET: Duration = Duration::from_millis(20);
 /// One tick in 5 s evaluates the alert rules, which read each VM once.
 const TICK_BUDGET: Duration = Duration::from_millis(200);
 
-/// Placements for the VMs from `first` on.
+/// Builds a command that places `count` VMs, starting with number `first`.
 fn place(first: u128, count: usize) -> Command {
     let place = |n| Place { vm: id(n), instance: id(n), host: id(1 + n % HOSTS) };
     Command::Instance(InstanceCommand::Place((first..).take(count).map(place).collect()))
 }
 
-/// A cluster whose VMs form services of four that must be apart. The last `BATCH_MAX` VMs have no host.
+/// Builds a cluster whose VMs form anti-affinity groups of four. The last `BATCH_MAX` VMs have no host.
 fn cluster(vms: u128) -> State {
     let mut applier = Applier::new(World::new().state);
     let mut apply = |command| drop(apply_as(&mut applier, 1, command).unwrap());

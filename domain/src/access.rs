@@ -1,5 +1,4 @@
-//! Who may what, decided when the command is applied: a credential revoked a moment before does not
-//! slip through.
+//! Authorization. Commands are checked when they are applied, so a credential revoked in the meantime is refused.
 
 use crate::{
     State,
@@ -9,11 +8,11 @@ use crate::{
     scope::Rights,
 };
 
-/// Checks the author and, for growth, the disks.
+/// Checks that the principal may propose the command. If the command grows the state, also checks that no node's data
+/// disk is full.
 ///
 /// # Errors
-/// [`Reason::Unauthenticated`], [`Reason::PermissionDenied`], [`Reason::NodeRemoved`] or
-/// [`Reason::DiskFull`].
+/// [`Reason::Unauthenticated`], [`Reason::PermissionDenied`], [`Reason::NodeRemoved`] or [`Reason::DiskFull`].
 pub(crate) fn authorise(
     state: &State,
     principal: &Principal,
@@ -53,7 +52,7 @@ pub(crate) fn authorise(
 }
 
 impl State {
-    /// The role a principal has at this wall time, wherever it has it.
+    /// Returns a principal's role at this wall time, regardless of its scope.
     ///
     /// # Errors
     /// As [`State::rights_of`].
@@ -61,10 +60,10 @@ impl State {
         self.rights_of(principal, wall_ms).map(|rights| rights.role)
     }
 
-    /// What a principal may do at this wall time, and where.
+    /// Returns a principal's role and scope at this wall time.
     ///
     /// # Errors
-    /// [`Reason::Unauthenticated`] unless it is a credential that is valid.
+    /// [`Reason::Unauthenticated`] unless the principal is a valid credential.
     pub fn rights_of(&self, principal: &Principal, wall_ms: u64) -> Result<Rights, Rejected> {
         let credential = match principal {
             Principal::Credential(id) => self.credentials.get(id),

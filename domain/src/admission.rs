@@ -1,5 +1,4 @@
-//! The one gate through which a spec becomes desired state, whichever way it came. All problems are
-//! reported at once.
+//! Admission: every VM spec passes these checks before it becomes desired state. All problems are reported at once.
 
 mod bounds;
 mod hardware;
@@ -15,9 +14,9 @@ use crate::{
     vm::{Vm, VmSpec},
 };
 
-/// Checks a spec for a VM of `project`; the answer is the image it names. `offers` is what its author may use, none for
-/// everything. `old` is the VM as it is: what was let in once and is unchanged may not hold up a change of something
-/// else.
+/// Checks a spec for a VM of `project`, and returns the id of its image. `offers` limits the pools, bridges and host
+/// labels that the caller may use; `None` means no limit. `old` is the existing VM, for an update: its unchanged
+/// references are not checked again, so they cannot block an unrelated change.
 ///
 /// # Errors
 /// [`Reason::Invalid`](crate::rejected::Reason::Invalid) with every problem.
@@ -34,7 +33,7 @@ pub(crate) fn admit(
     hardware::check(spec, &mut violations);
     let known = old.map(|vm| &*vm.spec);
     violations.extend(reference::check(state, project, offers, spec, known));
-    // Its project may have got another of that name since.
+    // An existing VM keeps its image, even if its project has since got another image with the same name.
     let image = match old {
         Some(vm) => state.images.get(&vm.image),
         None => state.image_in(project, &spec.image),

@@ -1,4 +1,4 @@
-//! Alerts: what a rule says must not be so, and is.
+//! Alerts. An alert exists for each subject that meets the condition of an alert rule.
 //!
 //! ```text
 //!  (no row) ──▶ Pending ──▶ Firing ──▶ Resolved ──▶ (no row, an hour later)
@@ -6,8 +6,8 @@
 //!      └───────────┘           └── Pending ┘
 //! ```
 //!
-//! Everything that rules look at is in the state, so the alerts follow from the log: at a tick every node looks, and
-//! all see the same. People are told by operations of the kind `notify`, which the leader proposes.
+//! Rules read only the state, so alerts are derived from the log: every node evaluates the rules at a tick, with the
+//! same result. Notifications are sent by operations of the kind `notify`, which the leader proposes.
 
 mod command;
 mod decide;
@@ -41,83 +41,83 @@ use crate::{
     variants::variants,
 };
 
-/// An alert.
+/// The state of one alert rule for one subject.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Alert {
-    /// Which rule says so.
+    /// The name of the rule that raised it.
     pub rule: Name,
-    /// Of what.
+    /// The object that the alert is about.
     pub of: Subject,
-    /// Its project, when it is of a VM.
+    /// The project, if the alert is about a VM.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub project: Option<Name>,
-    /// What people call what it is of; it outlives what it names.
+    /// The subject's display name. It is kept after the subject is deleted.
     pub name: String,
-    /// How far it is.
+    /// Pending, firing or resolved.
     pub state: AlertState,
-    /// How bad it is, as the rule said when it began to fire.
+    /// The rule's severity at the time the alert began to fire.
     pub severity: Severity,
-    /// What the rule looked at, when its state changed last; none when there was nothing to look at.
+    /// The signal's value when the alert last became pending or firing. `None` if the signal was absent.
     pub value: Option<i64>,
     /// Lease time of its last change of state, milliseconds.
     pub since_ms: u64,
-    /// Wall time since when the rule's test holds, Unix milliseconds.
+    /// When the rule's condition became true: wall time, Unix milliseconds.
     pub began_wall_ms: u64,
-    /// Wall time since when it fires, Unix milliseconds; 0 before.
+    /// When it began to fire: wall time, Unix milliseconds. 0 until then.
     pub fired_wall_ms: u64,
-    /// Wall time of its end, Unix milliseconds; 0 before.
+    /// When it was resolved: wall time, Unix milliseconds. 0 until then.
     pub resolved_wall_ms: u64,
-    /// Who knows of it.
+    /// The principal that acknowledged it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub acknowledged: Option<Principal>,
-    /// What people were told.
+    /// The state that receivers were last notified of.
     #[serde(default)]
     pub told: Told,
-    /// The operation that tells them.
+    /// The `notify` operation that is sending it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub notice: Option<OperationId>,
-    /// Lease time before which they are not tried to be told again, milliseconds.
+    /// Earliest retry of a failed notification: lease time, milliseconds.
     #[serde(default)]
     pub untold_until_ms: u64,
     /// The entry that changed it last.
     pub revision: Revision,
 }
 
-/// How far an alert is.
+/// The stage of an alert's life cycle.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[derive(strum::IntoStaticStr)]
 #[strum(serialize_all = "snake_case")]
 pub enum AlertState {
-    /// It is so, and not yet for as long as the rule says.
+    /// The condition holds, but not yet for the rule's `for_ms`.
     Pending,
-    /// It is so.
+    /// The condition has held for at least the rule's `for_ms`.
     Firing,
-    /// It is so no more.
+    /// The condition no longer holds.
     Resolved,
 }
 
 variants!(AlertState: as_str);
 
-/// What people believe of an alert.
+/// The state of an alert as its receivers know it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[derive(strum::IntoStaticStr)]
 #[strum(serialize_all = "snake_case")]
 pub enum Told {
-    /// Nobody was told that it fires, or all were told that it is over.
+    /// No receiver was notified that it fires, or all were notified that it is resolved.
     #[default]
     Nothing,
-    /// Somebody may have been told that it fires.
+    /// Some receivers may have been notified that it fires.
     Perhaps,
-    /// All were told that it fires.
+    /// All receivers were notified that it fires.
     Firing,
 }
 
 variants!(Told: as_str);
 
-/// What an alert is of.
+/// The object that an alert is about.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Subject {
@@ -131,14 +131,14 @@ pub enum Subject {
     Vm(VmId),
     /// A queue.
     Queue(Class),
-    /// A provider. Known since protocol 5, as the signals that find one.
+    /// A provider. Since protocol 5, like the signals about providers.
     Provider(ProviderId),
-    /// A storage pool. Known since protocol 5.
+    /// A storage pool. Since protocol 5.
     Pool(PoolId),
 }
 
 impl Subject {
-    /// The noun, as the API and receivers are told.
+    /// The subject's kind, as shown in the API and in notifications.
     #[must_use]
     pub const fn noun(self) -> &'static str {
         match self {
@@ -153,7 +153,7 @@ impl Subject {
     }
 }
 
-/// Names an alert: its rule and what it is of.
+/// Identifies an alert: the name of its rule, and its subject.
 pub type AlertKey = (Name, Subject);
 
 impl RowId for Subject {
@@ -174,7 +174,7 @@ impl RowId for Subject {
 impl Resource for Alert {
     type Key = AlertKey;
     const KIND: &'static str = "alert";
-    // It ends by itself.
+    // An alert resolves by itself, so it does not block the deletion of its project.
     const KEEPS_PROJECT: bool = false;
 
     fn key(&self) -> AlertKey {
@@ -191,21 +191,22 @@ impl Resource for Alert {
     }
 }
 
-/// What the leader said of the voters last.
+/// The leader's latest report about the voters.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Voters {
-    /// Those that are not heard of.
+    /// The number of unreachable voters.
     pub silent: u32,
-    /// How many more may be lost before nothing can be decided.
+    /// Failure tolerance: how many more voters can fail before the quorum is lost.
     pub losable: u32,
-    /// Those that are heard of, while others are not and no more may be lost.
+    /// The reachable voters, if some voters are unreachable and the failure tolerance is 0. Empty otherwise.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub needed: BTreeSet<NodeId>,
 }
 
 impl Alert {
-    /// Whether people do not know yet what is so, and may be told now.
+    /// Whether a notification is due: receivers do not know the current state, none is being sent, the retry delay has
+    /// passed, and no silence applies.
     #[must_use]
     pub fn is_news(&self, state: &State, wall_ms: u64) -> bool {
         let differs = match self.state {
@@ -219,7 +220,7 @@ impl Alert {
             && state.silence_of(self, wall_ms).is_none()
     }
 
-    /// Whether it says the same as if it were forgotten.
+    /// Whether the alert has been resolved for long enough to be deleted.
     fn is_over(&self, now_ms: u64) -> bool {
         let kept_ms = match self.told {
             Told::Nothing => limit::ALERT_KEPT_MS,

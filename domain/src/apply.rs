@@ -1,4 +1,4 @@
-//! Moves the state past log entries; every node does the same and gets the same.
+//! Applies log entries to the state. Every node applies the same entries and gets the same result.
 
 use std::{
     panic::{AssertUnwindSafe, catch_unwind},
@@ -17,17 +17,17 @@ use crate::{
     request::Remembered,
 };
 
-/// The state after an entry, and what the author is answered.
+/// The result of applying one entry.
 pub struct Applied {
     /// The state after the entry.
     pub state: State,
-    /// The answer.
+    /// The response to the proposer.
     pub reply: Result<Outcome, Rejected>,
 }
 
 impl State {
-    /// The state after the log entry `index`, which carries `envelope`. For entries that follow each other an
-    /// [`Applier`] costs less.
+    /// Applies the log entry `index`, which carries `envelope`, to a copy of the state. For consecutive entries an
+    /// [`Applier`] is cheaper.
     #[must_use]
     pub fn apply(&self, index: u64, envelope: Envelope) -> Applied {
         let mut applier = Applier::new(self.clone());
@@ -36,20 +36,21 @@ impl State {
     }
 }
 
-/// Takes in entries that follow each other, in place: the tables share nothing with anybody's view that the first of
-/// them has changed, so the next ones copy nothing.
+/// Applies consecutive entries in place. The first entry copies the parts of tables that it shares with readers'
+/// snapshots; later entries change those parts without copying.
 pub struct Applier {
     state: State,
-    /// An earlier state, and the entries since: by them a state is made again that a refused command began to change.
+    /// A checkpoint. If a command is refused after it has changed the state, the state is rebuilt from this and
+    /// `since`.
     kept: State,
     since: Vec<(u64, Envelope)>,
 }
 
-/// So many entries are made again at most, and lie in memory meanwhile.
+/// Entries between checkpoints: at most this many are kept in memory and replayed.
 const KEPT_EVERY: usize = 64;
 
 impl Applier {
-    /// Begins with a state.
+    /// Creates an applier that starts from `state`.
     #[must_use]
     pub fn new(state: State) -> Applier {
         Applier { kept: state.clone(), state, since: Vec::new() }
@@ -67,18 +68,18 @@ impl Applier {
         self.state
     }
 
-    /// Moves past an entry that changes nothing here: a new leader's blank, a membership change.
+    /// Advances past an entry without a command: a new leader's blank entry, or a membership change.
     pub fn skip(&mut self, index: u64) {
         self.state = self.state.skip(index);
         self.keep();
     }
 
-    /// Moves past the log entry `index`, which carries `envelope`. A refused command changes nothing but the position
-    /// and the time.
+    /// Applies the log entry `index`, which carries `envelope`. A refused command only advances the index, the time and
+    /// the history's hash.
     ///
     /// # Errors
-    /// What the author is to be told when the command is refused. A rule that panics is refused as a bug, on every
-    /// node alike, since all run it on the same state.
+    /// If the command is refused. A command whose handler panics is refused as a bug. That happens on every node,
+    /// because all run the handler on the same state.
     pub fn apply(&mut self, index: u64, envelope: Envelope) -> Result<Outcome, Rejected> {
         let chain = self.state.chain;
         let reply = match advance(&mut self.state, index, &envelope) {
@@ -103,7 +104,7 @@ impl Applier {
         self.since.clear();
     }
 
-    /// Makes the state again whose history has this hash.
+    /// Rebuilds the state from the checkpoint, and asserts that its history has the hash `chain`.
     fn mend(&mut self, chain: Digest) {
         self.state = self.kept.clone();
         for (index, envelope) in &self.since {
@@ -124,7 +125,7 @@ fn step(state: &mut State, index: u64, at_ms: u64) {
     state.requests.evict(state.now_ms);
 }
 
-/// Moves past an entry; when it is torn the state is of no use any more.
+/// Applies one entry. After the outer `Err` the state is unusable and must be rebuilt.
 fn advance(
     state: &mut State,
     index: u64,
@@ -154,8 +155,8 @@ enum Verdict {
     Answered(Outcome),
 }
 
-/// Known request, then permission, then the noun's rules: a retry must not fail on the etag that
-/// its own first attempt has outdated.
+/// Checks for a repeated request, then authorizes, then runs the handler. In this order a retry does not fail on an
+/// etag that its own first attempt has changed.
 fn verdict(draft: &mut Draft, envelope: &Envelope) -> Result<Verdict, Rejected> {
     if let Some(request) = &envelope.request
         && let Some(outcome) = draft.state().answered(&envelope.principal, request)?
@@ -197,7 +198,7 @@ fn accept(state: &mut State, mut draft: Draft, envelope: &Envelope) -> Outcome {
     }
     let mut effect = Vec::new();
     if let Some(event) = event {
-        // Thousands of rows are not copied again and again while it grows.
+        // Reserve first, so that an event with thousands of rows does not reallocate the buffer repeatedly.
         const ROW_BYTES: usize = 1024;
         effect.reserve(ROW_BYTES * (1 + event.changes.len()));
         if state.has(Feature::Fingerprints) {
@@ -224,10 +225,11 @@ fn refuse(state: &mut State, reply: &Result<Outcome, Rejected>) {
     state.chain = link(state, effect.as_bytes());
 }
 
-/// The next link of the history's hash.
+/// Computes the next value of the history's chained hash.
 fn link(state: &State, effect: &[u8]) -> Digest {
     let (index, now) = (state.index.to_be_bytes(), state.now_ms.to_be_bytes());
     let parts: [&[u8]; 4] = [state.chain.as_bytes(), &index, &now, effect];
-    // Nodes find out by it that they have come apart, which nobody wants: it keeps nobody from anything.
+    // The hash only detects accidental divergence between nodes. It is not a defence against attackers, so a fast one
+    // is enough.
     Digest::quick(&parts)
 }

@@ -1,8 +1,8 @@
-//! Canaries: VMs that are really made, run and deleted, on one host after the other of each driver, to see whether that
-//! works before somebody needs it.
+//! Canaries: real VMs that are created, started and deleted on each host in turn, per driver, to find broken hosts
+//! before users do.
 //!
-//! Whose turn it is and what is to be done follows from the state ([`State::canary_turn`]); the leader proposes the
-//! turn, and brings the ids along that the law may not make up.
+//! The next host and action are derived from the state ([`State::canary_turn`]). The leader proposes each step and
+//! supplies the new ids, because the state machine cannot generate any.
 
 use serde::{Deserialize, Serialize};
 
@@ -23,40 +23,40 @@ use crate::{
     vm::{self, Phase, VmSpec},
 };
 
-/// What is known of a host by its canaries. It is no row: it comes again and again.
+/// A host's current canary and its results. It is not a row, because it changes constantly.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Canary {
-    /// The VM, while there is one.
+    /// The canary VM, while it exists.
     pub vm: Option<VmId>,
-    /// Lease time at which it was begun, milliseconds.
+    /// When the latest canary began: lease time, milliseconds.
     pub begun_ms: u64,
     /// Whether its guest has run.
     #[serde(default)]
     pub ran: bool,
-    /// Why it has failed, when it has.
+    /// The reason, if the latest canary failed.
     pub failure: Option<String>,
-    /// How many have failed, one after the other.
+    /// The number of consecutive failures.
     pub failures: u32,
 }
 
-/// What may be asked of canaries.
+/// A command for canaries.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub enum CanaryCommand {
-    /// Do what is next with a host's canary. Only nodes ask for it.
+    /// Takes the next step with a host's canary. Only nodes propose it.
     Turn {
         /// The host.
         host: HostId,
-        /// An id for a VM, if one is made.
+        /// The id to use if the step creates a VM.
         vm: VmId,
-        /// An id for an operation, if one is begun.
+        /// The id to use if the step opens an operation.
         operation: OperationId,
     },
 }
 
 impl Canary {
-    /// Whether it is made, runs or is deleted, and nothing is wrong yet.
+    /// Whether the canary is in progress and has not failed.
     fn flies(&self) -> bool {
         self.vm.is_some() && self.failure.is_none()
     }
@@ -67,54 +67,54 @@ impl Canary {
     }
 }
 
-/// What is next.
+/// The next step with a canary.
 enum Act {
     Make,
-    /// Its guest runs, and is deleted.
+    /// Its guest is running: delete it.
     Delete,
-    /// It only waited, and is deleted: nothing is known of the host.
+    /// Delete it without a result, because the host is not at fault.
     GiveUp,
-    /// It has failed, and is deleted.
+    /// Record this failure and delete it.
     Fail(String),
-    /// It has failed, and is on its way out already.
+    /// Record this failure; it is already being deleted.
     Note(String),
-    /// It is gone.
+    /// Its VM no longer exists: record the result.
     Settle,
 }
 
-/// The project that canaries are in, and the name of the image that they start from.
+/// The name of the canaries' project, and of their image.
 #[must_use]
 pub fn name() -> Name {
     Name::new("canary").expect("the literal is a name")
 }
 
-/// The canaries of one driver. Hosts on which one has failed are tried beside the others, so that one that is broken
-/// holds up no other, and one that is mended is known soon.
+/// The canaries of one driver. Hosts whose last canary failed are scheduled separately, so a broken host delays no
+/// other, and a repair is noticed soon.
 #[derive(Default)]
 struct Lanes {
-    /// One of a host on which none has failed is under way.
+    /// A canary is in progress on a host without failures.
     flies: bool,
-    /// The same, of a host on which one has.
+    /// A canary is in progress on a host with failures.
     flies_again: bool,
-    /// When the newest was begun on a host on which none has failed.
+    /// When the latest canary began on a host without failures.
     begun_ms: Option<u64>,
 }
 
 impl State {
-    /// The host whose turn it is, if there is something to do.
+    /// Returns a host whose canary needs a step now.
     #[must_use]
     pub fn canary_turn(&self) -> Option<HostId> {
         let under_way = self.canaries.keys().find(|host| act(self, **host).is_some());
         under_way.copied().or_else(|| self.next_canary())
     }
 
-    /// Whether canaries are made at all.
+    /// Whether canaries are enabled: the interval is set and their image exists.
     #[must_use]
     pub fn has_canaries(&self) -> bool {
         self.setting(Key::CanaryIntervalMs) > 0 && self.image_named(&name()).is_some()
     }
 
-    /// The host on which the next one is made: of each driver the one whose turn was longest ago.
+    /// Returns the host for the next canary: among those that are due, the one whose last canary is oldest.
     fn next_canary(&self) -> Option<HostId> {
         if !self.has_canaries() {
             return None;
@@ -133,7 +133,7 @@ impl State {
             }
         }
         let is_over = |begun_ms: u64| begun_ms + interval_ms <= self.now_ms;
-        // A host without room is full, and not broken.
+        // Skip a full host: a canary that does not fit would not show a fault.
         let has_room = |host: &Host| {
             let left = host.allocatable().minus(self.used_on(host.id));
             left.cpu_millicores >= 1_000 && left.memory_mib >= memory_mib
@@ -147,7 +147,7 @@ impl State {
             } else {
                 !lanes.flies && lanes.begun_ms.is_none_or(is_over)
             };
-            // In a zone each would rent a machine.
+            // Skip zones, where each canary would rent a machine.
             let takes = host.machine().is_some()
                 && canary.vm.is_none()
                 && host.is_reachable()
@@ -158,7 +158,7 @@ impl State {
     }
 }
 
-/// What is next with a host's canary that is under way.
+/// Returns the next step for a host's existing canary.
 fn act(state: &State, host: HostId) -> Option<Act> {
     let canary = state.canaries.get(&host)?;
     let Some(vm) = state.vms.get(&canary.vm?) else { return Some(Act::Settle) };
@@ -171,7 +171,7 @@ fn act(state: &State, host: HostId) -> Option<Act> {
         let is_late = took_ms > 2 * limit::CANARY_MS_MAX && canary.failure.is_none();
         return is_late.then(|| Act::Note(late("was not deleted")));
     }
-    // It could not be deleted, and somebody has to.
+    // Its deletion was refused, so an admin has to delete it.
     if canary.failure.is_some() {
         return None;
     }
@@ -184,7 +184,8 @@ fn act(state: &State, host: HostId) -> Option<Act> {
             let why = instance.and_then(|instance| instance.failure.clone());
             Some(Act::Fail(why.unwrap_or_else(|| "its guest does not run".to_owned())))
         }
-        // There was no worker or no room for it, or its machine is rebooted: that is not the host's fault.
+        // Give up if the host was removed or is rebooting, or the canary got no worker or capacity: the host is not at
+        // fault.
         _ if !state.hosts.contains_key(&host) => Some(Act::GiveUp),
         (Phase::Restarting, None) if vm::is_down_with_host(state, vm) => Some(Act::GiveUp),
         (_, None) if waits => Some(Act::GiveUp),
@@ -212,22 +213,22 @@ impl ResourceCommand for CanaryCommand {
     }
 }
 
-/// Does what is next with the canary of a host.
+/// Takes the next step with a host's canary.
 pub(crate) fn turn(draft: &mut Draft, host: HostId, vm: VmId, operation: OperationId) {
     let state = draft.state();
     let next = act(state, host).unwrap_or(Act::Make);
     let canary = state.canaries.get(&host).cloned().unwrap_or_default();
-    // What is refused is not asked again at once: another host has its turn then.
+    // A refused creation is not retried at once: another host comes first.
     let canary = match next {
         Act::Make => {
             let begun_ms = draft.state().now_ms;
             let begun = Canary { vm: None, begun_ms, ran: false, failure: None, ..canary };
             match whole(draft, |draft| make(draft, host, vm, operation)) {
                 Ok(()) => Canary { vm: Some(vm), ..begun },
-                // The cluster takes nothing more: that is not the host's fault.
+                // The cluster has reached a limit: the host is not at fault.
                 Err(refused) if refused.reason.category() == Category::Exhausted => begun,
-                // The message is stored: what a canary can be refused with, here or by a deletion, is worded anew only
-                // with a protocol.
+                // The message is stored in the state. So the errors that creating or deleting a canary can return may
+                // be reworded only with a new protocol.
                 Err(refused) => begun.failed(&refused.message),
             }
         }
@@ -235,7 +236,7 @@ pub(crate) fn turn(draft: &mut Draft, host: HostId, vm: VmId, operation: Operati
         Act::GiveUp => removed(draft, &canary, canary.clone(), operation),
         Act::Fail(why) => removed(draft, &canary, canary.clone().failed(&why), operation),
         Act::Note(why) => canary.failed(&why),
-        // One that somebody deleted tells nothing.
+        // A canary that a user deleted before it ran leaves the failure count unchanged.
         Act::Settle => {
             let failures = if canary.ran && canary.failure.is_none() { 0 } else { canary.failures };
             Canary { vm: None, failures, ..canary }
@@ -245,7 +246,7 @@ pub(crate) fn turn(draft: &mut Draft, host: HostId, vm: VmId, operation: Operati
     draft.note_canary(host, is_known.then_some(canary));
 }
 
-/// Does something as a whole: what is refused changes nothing.
+/// Runs `what` atomically: if it fails, the draft is unchanged.
 fn whole(
     draft: &mut Draft,
     what: impl FnOnce(&mut Draft) -> Result<(), Rejected>,
@@ -256,19 +257,19 @@ fn whole(
     Ok(())
 }
 
-/// A canary as it is when its VM is deleted, or cannot be.
+/// Deletes the canary's VM. Returns the canary to store: `after` if the deletion is accepted.
 fn removed(draft: &mut Draft, before: &Canary, after: Canary, operation: OperationId) -> Canary {
     let Some(vm) = before.vm else { return after };
     match whole(draft, |draft| vm::delete(draft, vm, None, operation)) {
         Ok(()) => after,
-        // It is asked again: what the cluster takes no more of now it takes soon.
+        // The limit is temporary, so leave the canary unchanged and retry.
         Err(refused) if refused.reason.category() == Category::Exhausted => before.clone(),
         Err(_) if after.failure.is_some() => after,
         Err(refused) => after.failed(&refused.message),
     }
 }
 
-/// What is known of a host that is removed is forgotten; a canary that was to be there is deleted first.
+/// Drops the results of a removed host. If it still has a canary VM, they are dropped after that is deleted.
 pub(crate) fn host_gone(draft: &mut Draft, host: HostId) {
     if draft.state().canaries.get(&host).is_some_and(|canary| canary.vm.is_none()) {
         draft.note_canary(host, None);

@@ -1,4 +1,4 @@
-//! The cluster itself: its founding, and its time.
+//! Cluster-wide commands: creation, ticks and protocol upgrades.
 
 use serde::{Deserialize, Serialize};
 
@@ -23,13 +23,13 @@ use crate::{
     token::JoinToken,
 };
 
-/// Who the cluster is.
+/// The identity of a cluster.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Cluster {
-    /// Its identity.
+    /// Its unique id.
     pub id: ClusterId,
-    /// Its name, for people.
+    /// Its display name.
     pub name: Name,
 }
 
@@ -37,17 +37,17 @@ pub struct Cluster {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Founding {
-    /// Who the cluster is.
+    /// The new cluster's id and name.
     pub cluster: Cluster,
-    /// The protocol version to begin with.
+    /// The initial protocol version.
     pub protocol_version: u32,
-    /// The first node's id, as Raft was told it.
+    /// The first node's Raft id.
     pub node: NodeId,
     /// The first node's name.
     pub node_name: Name,
-    /// Where other nodes reach it.
+    /// The first node's address for peers.
     pub peer_address: String,
-    /// Where clients reach it.
+    /// The first node's address for clients.
     pub api_address: String,
     /// The identity of its data directory.
     pub store: StoreId,
@@ -62,7 +62,7 @@ pub struct Founding {
 }
 
 impl Founding {
-    /// The first node, as a member.
+    /// Builds the first node's row.
     #[must_use]
     pub fn first_node(&self, wall_ms: u64) -> Node {
         Node {
@@ -72,7 +72,7 @@ impl Founding {
             api_address: self.api_address.clone(),
             store: self.store,
             key_sha256: self.key_sha256,
-            // What was founded by an older program is applied by newer ones, to the same state.
+            // Not this program's version: newer programs must get the same state from an older program's entry.
             protocol_max: self.protocol_version,
             disk_used_percent: 0,
             version: String::new(),
@@ -82,7 +82,7 @@ impl Founding {
         }
     }
 
-    /// The admin credential, under a name.
+    /// Builds the first admin credential.
     #[must_use]
     pub fn admin(&self, name: Name) -> Credential {
         Credential {
@@ -99,7 +99,7 @@ impl Founding {
         }
     }
 
-    /// The join tokens of those that are expected.
+    /// Builds the join tokens of the expected nodes.
     pub fn join_tokens(&self) -> impl Iterator<Item = JoinToken> {
         self.tokens.iter().map(|invitation| JoinToken {
             id: invitation.token,
@@ -112,7 +112,7 @@ impl Founding {
     }
 }
 
-/// A join token of the founding.
+/// A join token that is created with the cluster.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Invitation {
@@ -120,29 +120,29 @@ pub struct Invitation {
     pub token: TokenId,
     /// SHA-256 of its secret.
     pub secret_sha256: Digest,
-    /// The one node name it admits.
+    /// The only node name that may use it. `None`: any name.
     pub node: Option<Name>,
-    /// Wall time of its end, Unix milliseconds.
+    /// Expiry: wall time, Unix milliseconds.
     pub expires_wall_ms: u64,
 }
 
-/// What may be asked of the cluster.
+/// A command for the cluster as a whole.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub enum ClusterCommand {
-    /// Begin.
+    /// Creates the cluster.
     Found(Box<Founding>),
-    /// Time goes on: leases lapse and operations miss their deadlines. Carries the leader's hash of
-    /// the history up to the tick before, so that a node that has diverged finds out.
+    /// Advances time, so that leases and deadlines of operations expire. Carries the leader's hash of the history up to
+    /// the previous tick, so that a node can detect that it has diverged.
     Tick(Mark),
-    /// A newer protocol is in force from the next entry on. A program that does not understand it stops here.
+    /// Enables a newer protocol from the next entry on. A program that does not support it stops at this entry.
     Raise {
-        /// Its version.
+        /// The new protocol version.
         to: u32,
     },
 }
 
-/// A point of the history and its hash.
+/// A log index and the history's hash at that index.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Mark {
@@ -173,7 +173,8 @@ impl ResourceCommand for ClusterCommand {
     }
 }
 
-/// What has run out, each with all that follows from it; then whoever only looks.
+/// Handles a tick. Each kind of expiry runs with all its effects before the next. Workers, alerts and pending events
+/// come last, so they see the result.
 pub(crate) fn pass_time(draft: &mut Draft) {
     for expire in
         [host::expire, host::settle_drains, operation::expire, lock::expire, snapshot::expire]

@@ -1,7 +1,7 @@
-//! The one encoding of what is kept and sent: MessagePack with field names.
+//! The encoding of everything that is stored or sent: MessagePack with field names.
 //!
-//! A missing field takes its default; an unknown field or variant is an error. So an older program
-//! that meets what it does not know stops before it applies it, and never skips a part silently.
+//! A missing field takes its default; an unknown field or variant is an error. So an older program stops before it
+//! applies an entry that it does not fully understand, and never silently skips a part.
 
 use std::io::ErrorKind;
 
@@ -10,13 +10,12 @@ use serde::{
     de::{DeserializeOwned, IgnoredAny},
 };
 
-/// Bytes that are no value of the wanted type.
+/// The bytes are not a valid value of the expected type.
 #[derive(Debug, thiserror::Error)]
 #[error("cannot decode {what}: {source}")]
 pub struct DecodeError {
-    /// The type.
+    /// The name of the expected type.
     what: &'static str,
-    /// What the decoder says.
     source: rmp_serde::decode::Error,
 }
 
@@ -26,13 +25,13 @@ pub struct DecodeError {
 /// Never for the types of this crate: all of them are maps, sequences, texts and integers.
 #[must_use]
 pub fn encode<T: Serialize>(value: &T) -> Vec<u8> {
-    // What grows from nothing is copied again and again; most of what is encoded takes no more than this.
+    // Enough for most values, which avoids repeated reallocation.
     let mut bytes = Vec::with_capacity(1024);
     append(&mut bytes, value);
     bytes
 }
 
-/// Encodes a value behind what there is.
+/// Appends the encoding of `value` to `bytes`.
 ///
 /// # Panics
 /// As [`encode`].
@@ -49,7 +48,7 @@ pub fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, DecodeError> {
     let mut decoder = rmp_serde::Deserializer::from_read_ref(bytes);
     decoder.set_max_depth(64);
     let value = T::deserialize(&mut decoder).map_err(|source| DecodeError { what, source })?;
-    // All of it was read when not even the first byte of another value follows.
+    // The input is fully consumed only if reading the first byte of another value hits its end.
     match IgnoredAny::deserialize(&mut decoder) {
         Err(rmp_serde::decode::Error::InvalidMarkerRead(error))
             if error.kind() == ErrorKind::UnexpectedEof =>

@@ -24,30 +24,30 @@ use crate::{
     table::Resource,
 };
 
-/// A credential.
+/// A bearer credential with a role in the cluster or in one project.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Credential {
-    /// Its identity; part of the bearer text.
+    /// Its id, which is part of the bearer token.
     pub id: CredentialId,
     /// Its name, unique in its scope.
     pub name: Name,
-    /// What it allows.
+    /// The role that it grants.
     pub role: Role,
-    /// Where.
+    /// The cluster, or the one project in which the role applies.
     #[serde(default, skip_serializing_if = "Scope::is_cluster")]
     pub scope: Scope,
     /// SHA-256 of its secret.
     pub secret_sha256: Digest,
-    /// Wall time of its end, Unix milliseconds; 0 is never.
+    /// Expiry: wall time, Unix milliseconds. 0: never.
     pub expires_wall_ms: u64,
-    /// Whether it was withdrawn.
+    /// Whether it was revoked.
     #[serde(default)]
     pub revoked: bool,
-    /// Who has signed in, if it was made by that.
+    /// The user, if the credential was created by a sign-in.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub login: Option<Login>,
-    /// Why it was needed, if somebody had to be root on a node to get it.
+    /// The stated reason, if this is emergency access obtained as root on a node.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub emergency: Option<String>,
     /// The entry that changed it last.
@@ -62,36 +62,36 @@ impl Credential {
     }
 }
 
-/// What may be asked of credentials.
+/// A command for credentials.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub enum CredentialCommand {
-    /// Make one. Its secret never enters the log.
+    /// Creates a credential. Its secret never enters the log.
     Create {
         /// The new credential's id.
         credential: CredentialId,
         /// Its name.
         name: Name,
-        /// What it allows.
+        /// The role that it grants.
         role: Role,
-        /// Where. One project since protocol 5.
+        /// The cluster or, since protocol 5, one project.
         #[serde(default, skip_serializing_if = "Scope::is_cluster")]
         scope: Scope,
         /// SHA-256 of its secret.
         secret_sha256: Digest,
-        /// Wall time of its end, Unix milliseconds; 0 is never.
+        /// Expiry: wall time, Unix milliseconds. 0: never.
         expires_wall_ms: u64,
     },
-    /// Withdraw it, for ever.
+    /// Revokes a credential permanently.
     Revoke {
         /// The credential.
         credential: CredentialId,
     },
-    /// Make one for somebody who signs in. Since protocol 5.
+    /// Creates a credential for a user who signs in. Since protocol 5.
     SignIn(Box<SignIn>),
-    /// Make an admin for a short time, for whoever is root on a node. Since protocol 5.
+    /// Creates a short-lived admin credential for root on a node. Since protocol 5.
     Emergency(Box<Emergency>),
-    /// Withdraw one's own, which came of signing in. Since protocol 5.
+    /// Revokes the caller's own credential, which must come from a sign-in. Since protocol 5.
     SignOut {
         /// The credential.
         credential: CredentialId,
@@ -101,7 +101,7 @@ pub enum CredentialCommand {
 impl Resource for Credential {
     type Key = CredentialId;
     const KIND: &'static str = "credential";
-    // It goes with it.
+    // Credentials are deleted with their project.
     const KEEPS_PROJECT: bool = false;
 
     fn key(&self) -> CredentialId {
@@ -204,7 +204,7 @@ fn create(draft: &mut Draft, new: Credential) -> Result<(), Rejected> {
     Ok(())
 }
 
-/// Forgets credentials that ended a while ago.
+/// Deletes credentials that expired long enough ago.
 fn sweep(draft: &mut Draft) {
     let wall_ms = draft.wall_ms();
     let rows = draft.state().credentials.values().filter(|row| is_old(row, wall_ms));
@@ -212,15 +212,15 @@ fn sweep(draft: &mut Draft) {
     old.into_iter().for_each(|id| draft.delete::<Credential>(id));
 }
 
-/// Whether it ended so long ago that it is forgotten: until then the history can still be read by name. There are many
-/// more logins than others.
+/// Whether the credential expired long enough ago to be deleted. Until then events can show its name. Logins are kept
+/// for a shorter time, because there are many more of them.
 fn is_old(row: &Credential, wall_ms: u64) -> bool {
     const KEPT_MS: u64 = 30 * 24 * 3600 * 1000;
     let kept_ms = if row.login.is_some() { limit::LOGIN_KEPT_MS } else { KEPT_MS };
     row.expires_wall_ms != 0 && row.expires_wall_ms.saturating_add(kept_ms) < wall_ms
 }
 
-/// Refuses while the project has credentials of its own.
+/// Fails if the project has valid credentials.
 pub(crate) fn none_for(draft: &Draft, project: &Name) -> Result<(), Rejected> {
     let rows = of_project(draft.state(), project);
     let count = rows.filter(|row| row.is_valid(draft.wall_ms())).count();
@@ -231,7 +231,7 @@ pub(crate) fn none_for(draft: &Draft, project: &Name) -> Result<(), Rejected> {
     Err(Rejected::new(Reason::ProjectInUse, message))
 }
 
-/// Removes the credentials of a project that goes.
+/// Deletes the credentials of a deleted project.
 pub(crate) fn forget(draft: &mut Draft, project: &Name) {
     let ids: Vec<CredentialId> = of_project(draft.state(), project).map(|row| row.id).collect();
     ids.into_iter().for_each(|id| draft.delete::<Credential>(id));
@@ -246,7 +246,8 @@ fn revoke(draft: &mut Draft, id: CredentialId) -> Result<(), Rejected> {
     let state = draft.state();
     let credential =
         state.credentials.get(&id).ok_or_else(|| Rejected::not_found(Credential::KIND, id))?;
-    // Somebody else decides whether people can sign in, and an emergency ends within the hour.
+    // Logins do not count, because they depend on an external issuer. Nor does emergency access, which expires within
+    // an hour.
     let is_admin = |row: &Credential| {
         let is_lasting = row.login.is_none() && row.emergency.is_none();
         row.role == Role::Admin && row.scope.is_cluster() && is_lasting

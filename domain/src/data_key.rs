@@ -1,5 +1,5 @@
-//! The data key, with which secrets are sealed. The state has it only wrapped, so neither the log nor a backup opens
-//! anything: see [`Sealed`].
+//! The data key, which seals secrets. The state holds it only wrapped, so the log or a backup alone reveals no secret:
+//! see [`Sealed`].
 
 use std::{collections::BTreeMap, sync::Arc};
 
@@ -22,13 +22,14 @@ use crate::{
 pub struct DataKey {
     /// 1 for the first, and one more for each that replaces it.
     pub version: u32,
-    /// The key, wrapped with one that follows from the key of the cluster's authority: every node can open it.
+    /// The key, wrapped with a key derived from that of the cluster's certificate authority. Every node can unwrap it.
     #[serde(with = "serde_bytes")]
     pub by_authority: Vec<u8>,
-    /// The same, wrapped with the recovery key, which only people have: it opens a backup under another authority.
+    /// The key, wrapped with the recovery key, which admins keep outside the cluster. It unseals a backup that is
+    /// restored under another certificate authority.
     #[serde(with = "serde_bytes")]
     pub by_recovery: Vec<u8>,
-    /// When it was made, Unix milliseconds.
+    /// When it was created, Unix milliseconds.
     pub made_wall_ms: u64,
     /// The entry that changed it last.
     pub revision: Revision,
@@ -38,7 +39,7 @@ pub struct DataKey {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Resealed {
-    /// The newest entry of the state from which they were read.
+    /// The revision of the state from which they were read.
     pub seen: Revision,
     /// Providers' credentials.
     pub providers: BTreeMap<ProviderId, Sealed>,
@@ -47,11 +48,11 @@ pub struct Resealed {
     pub issuers: BTreeMap<Name, Sealed>,
 }
 
-/// What may be asked of the data key. All of it is known since protocol 5.
+/// A command for the data key. Since protocol 5.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub enum DataKeyCommand {
-    /// Make the first data key, or replace the one there is.
+    /// Creates the first data key, or replaces the current one.
     Create {
         /// See [`DataKey::version`].
         version: u32,
@@ -61,10 +62,10 @@ pub enum DataKeyCommand {
         /// See [`DataKey::by_recovery`].
         #[serde(with = "serde_bytes")]
         by_recovery: Vec<u8>,
-        /// The secrets that there are. None gives them up: nobody can open them any more.
+        /// The existing secrets, sealed with the new key. `None` abandons them: they can never be unsealed again.
         resealed: Option<Resealed>,
     },
-    /// Wrap the data key for the authority that the cluster has now.
+    /// Wraps the data key for the cluster's current certificate authority.
     Wrap {
         /// See [`DataKey::version`].
         version: u32,
@@ -146,7 +147,8 @@ fn create(draft: &mut Draft, new: DataKey, resealed: Option<Resealed>) -> Result
     Ok(())
 }
 
-/// What has a secret that was not sealed anew. What was sealed with a key older than `old` was given up before.
+/// Names a provider or issuer whose current secret is not in `resealed`. Secrets sealed with a key older than `old`
+/// were abandoned earlier and are ignored.
 fn missed(state: &State, resealed: &Resealed, old: u32) -> Option<String> {
     let is_missed = |secret: &Sealed, is_known: bool, revision: Revision| {
         secret.key == old && !(is_known && revision <= resealed.seen)
@@ -163,7 +165,7 @@ fn missed(state: &State, resealed: &Resealed, old: u32) -> Option<String> {
     provider.or_else(|| issuer.map(|row| format!("issuer {}", row.name)))
 }
 
-/// The cluster has another data key than the one that was named.
+/// Builds the error for a command that names the wrong key version.
 fn another(state: &State) -> Rejected {
     let message = match state.data_key() {
         Some(key) => format!(

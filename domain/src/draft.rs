@@ -1,4 +1,4 @@
-//! A draft: the state on which one command is decided, and what the command has changed of it.
+//! The working copy of the state on which one command is decided. It records the command's changes.
 
 use std::{
     collections::{BTreeMap, VecDeque},
@@ -25,20 +25,20 @@ use crate::{
     trace::Trace,
 };
 
-/// The state under change, and what a rule may know of the command's circumstances.
+/// The state that a command is changing, and the command's context.
 #[derive(Clone)]
 pub struct Draft {
     state: State,
     principal: Principal,
     wall_ms: u64,
     trace: Option<Trace>,
-    /// Each changed row once, as it is by now.
+    /// The latest version of each changed row.
     touched: BTreeMap<RowKey, Change>,
-    /// The kinds of rows that the rule writes which decides now; none in the step after it, which writes all.
+    /// The kinds of rows that the current handler may write. `None` outside a handler, where all may be written.
     rule: Option<&'static [&'static str]>,
-    /// What rules want of others' rows, in order.
+    /// The effects that handlers have requested, in order.
     consequences: VecDeque<Consequence>,
-    /// What may follow from what has changed.
+    /// The rechecks that changed rows have queued.
     rechecks: RecheckQueue,
     /// See [`Event::projects`](crate::event::Event::projects).
     projects: Vec<(RowKey, Name)>,
@@ -47,7 +47,7 @@ pub struct Draft {
 }
 
 impl Draft {
-    /// Begins on `state`, which already stands at the entry's index and time.
+    /// Creates a draft. `state` must already have the entry's index and time.
     pub(crate) fn new(state: State, principal: Principal, wall_ms: u64) -> Draft {
         let outcome = Outcome { revision: state.revision(), ..Outcome::default() };
         Draft {
@@ -65,7 +65,7 @@ impl Draft {
         }
     }
 
-    /// The same, for a call that is traced.
+    /// Attaches the request's trace context.
     pub(crate) fn traced(self, trace: Option<Trace>) -> Draft {
         Draft { trace, ..self }
     }
@@ -76,30 +76,30 @@ impl Draft {
         &self.state
     }
 
-    /// The one way to change it.
+    /// Returns the state for writing. All changes must go through this.
     fn change(&mut self) -> &mut State {
         self.changed = true;
         &mut self.state
     }
 
-    /// Whether anything may have changed; also where what was to be removed was not there.
+    /// Whether the state may have changed. Also true after an attempt to delete a missing row.
     pub(crate) fn is_changed(&self) -> bool {
         self.changed
     }
 
-    /// The author.
+    /// The principal that proposed the command.
     #[must_use]
     pub fn principal(&self) -> &Principal {
         &self.principal
     }
 
-    /// Wall time of the entry, Unix milliseconds: for people and for expiry, never for leases.
+    /// Wall time of the entry, Unix milliseconds. For display and expiry dates, never for leases.
     #[must_use]
     pub fn wall_ms(&self) -> u64 {
         self.wall_ms
     }
 
-    /// The call that asked, when it is known.
+    /// The request's trace context, if it is traced.
     #[must_use]
     pub fn trace(&self) -> Option<Trace> {
         self.trace
@@ -129,7 +129,7 @@ impl Draft {
         self.touch(R::change(Row::Put(row)));
     }
 
-    /// Removes a row, if it is there.
+    /// Removes a row, if it exists.
     pub fn delete<R: Registered>(&mut self, key: R::Key) {
         self.expect_own::<R>();
         let Some(old) = R::table_mut(self.change()).remove(&key) else { return };
@@ -145,7 +145,7 @@ impl Draft {
         self.touch(removed);
     }
 
-    /// A rule writes its own noun's rows only.
+    /// Asserts, in debug builds, that a handler writes only rows of its own resource.
     fn expect_own<R: Registered>(&self) {
         debug_assert!(
             self.rule.is_none_or(|own| own.contains(&R::KIND)),
@@ -155,7 +155,7 @@ impl Draft {
         );
     }
 
-    /// Has a rule decide that writes rows of these kinds.
+    /// Runs a handler that may write only the kinds of rows in `writes`.
     pub(crate) fn ruled<T>(
         &mut self,
         writes: &'static [&'static str],
@@ -167,14 +167,14 @@ impl Draft {
         decided
     }
 
-    /// Does what follows from what a rule has written so far, and goes back to the rule.
+    /// Runs `step` without the current handler's restriction on writes, then restores it.
     pub(crate) fn step(&mut self, step: impl FnOnce(&mut Draft)) {
         let rule = self.rule.take();
         step(self);
         self.rule = rule;
     }
 
-    /// Says what follows for others' rows. It waits for the rule to end; within the step it is done at once.
+    /// Requests an effect on other resources' rows. Inside a handler it is queued; outside one it is applied at once.
     pub(crate) fn then(&mut self, consequence: Consequence) {
         match self.rule {
             Some(_) => self.consequences.push_back(consequence),
@@ -182,7 +182,7 @@ impl Draft {
         }
     }
 
-    /// What a rule has said that is not done yet.
+    /// Takes the next effect from the queue.
     pub(crate) fn next_consequence(&mut self) -> Option<Consequence> {
         self.consequences.pop_front()
     }
@@ -202,12 +202,12 @@ impl Draft {
         self.rechecks.pop_first()
     }
 
-    /// These VMs are to be told to watchers although their rows do not change.
+    /// Queues pending events for VMs whose rows do not change.
     pub(crate) fn will_tell(&mut self, vms: Vec<VmId>) {
         self.change().untold.extend(vms);
     }
 
-    /// Tells a VM as it is. The answer is about how many bytes that takes.
+    /// Adds a VM's current row to this entry's event. Returns its approximate size, bytes.
     pub(crate) fn tell(&mut self, vm: VmId) -> usize {
         self.change().untold.remove(&vm);
         let Some(row) = self.state.vms.get(&vm) else { return 0 };
@@ -234,13 +234,13 @@ impl Draft {
         Err(Rejected::new(Reason::LimitReached, message))
     }
 
-    /// Names the object of the answer.
+    /// Sets the object that the response names.
     pub fn reply_object(&mut self, kind: &str, id: impl std::fmt::Display) {
         kind.clone_into(&mut self.outcome.kind);
         self.outcome.object = id.to_string();
     }
 
-    /// Names the operation of the answer.
+    /// Sets the operation that the response names.
     pub fn reply_operation(&mut self, id: OperationId) {
         self.outcome.operation = Some(id);
     }
@@ -293,7 +293,7 @@ impl Draft {
         self.change().alerts_look_ms = next_ms;
     }
 
-    /// The trends of a rule are these, and no others.
+    /// Replaces all trends of an alert rule.
     pub(crate) fn set_trends(&mut self, rule: &Name, trends: BTreeMap<Subject, Trend>) {
         let from = (rule.clone(), Subject::Cluster);
         let old = self.state.trends.range(from..).take_while(|((of, _), _)| of == rule);
@@ -308,12 +308,12 @@ impl Draft {
         self.change().mark = Mark { index: self.state.index, chain: self.state.chain };
     }
 
-    /// The projects of what was removed.
+    /// Takes the projects of the removed rows.
     pub(crate) fn take_projects(&mut self) -> Vec<(RowKey, Name)> {
         std::mem::take(&mut self.projects)
     }
 
-    /// The changed state, each changed row once, and the answer.
+    /// Returns the changed state, each changed row once, and the response.
     pub(crate) fn finish(self) -> (State, Vec<Change>, Outcome) {
         (self.state, self.touched.into_values().collect(), self.outcome)
     }

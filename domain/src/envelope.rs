@@ -1,4 +1,4 @@
-//! What is proposed to the log: a command and the circumstances it is decided under.
+//! The payload of a log entry: a command and its context.
 
 use serde::{Deserialize, Serialize};
 
@@ -16,38 +16,37 @@ use crate::{
 pub struct Request {
     /// The key.
     pub id: RequestId,
-    /// The digest of the client's message, not of the command: ids are minted per attempt.
+    /// The digest of the client's message. The command would not do, because each attempt generates new ids for it.
     pub digest: Digest,
-    /// What the client had seen before it minted the key.
+    /// The newest revision that the client had seen before it generated the key.
     pub since: Option<Revision>,
 }
 
-/// A command and its circumstances.
+/// A command with its principal, times and idempotency key.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Envelope {
     /// Lease time, stamped by the leader that proposes, milliseconds.
     pub at_ms: u64,
-    /// Wall time, stamped by the same, Unix milliseconds: for people and for expiry, never for
-    /// leases.
+    /// Wall time, stamped by the same leader, Unix milliseconds. For display and expiry dates, never for leases.
     pub wall_ms: u64,
-    /// The author.
+    /// The authenticated caller.
     pub principal: Principal,
-    /// The idempotency key, when the author gave one.
+    /// The idempotency key, if the caller gave one.
     #[serde(default)]
     pub request: Option<Request>,
-    /// The call that asked, when it is known.
+    /// The request's trace context, if it is traced.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub trace: Option<Trace>,
-    /// What is asked.
+    /// The command to apply.
     pub command: Command,
 }
 
-/// The answer to an accepted command.
+/// The response to an accepted command.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Outcome {
-    /// The noun of the object: `vm`, `image` …
+    /// The kind of the object, such as `vm` or `image`.
     pub kind: String,
     /// The object's id or, where the name is the identity, its name.
     pub object: String,

@@ -1,4 +1,4 @@
-//! What a command changed: history, audit and watch streams.
+//! Events: the changes that each command made. They serve history, audit and watches.
 
 mod history;
 
@@ -19,40 +19,40 @@ use crate::{
     table::Row,
 };
 
-/// One entry's effect.
+/// The changes that one entry made.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Event {
-    /// The entry.
+    /// The entry's revision.
     pub revision: Revision,
     /// Lease time of the entry, milliseconds.
     pub at_ms: u64,
     /// Wall time of the entry, Unix milliseconds.
     pub wall_ms: u64,
-    /// Who caused it.
+    /// The principal that proposed the command.
     pub principal: Principal,
     /// The idempotency key it came with.
     #[serde(default)]
     pub request: Option<Request>,
-    /// What the author was answered.
+    /// The response to the command.
     pub outcome: Outcome,
     /// Each changed row once, as it is after the entry.
     pub changes: Vec<Change>,
-    /// The projects of removed rows whose keys do not tell them. Since protocol 5.
+    /// The projects of removed rows whose keys do not contain the project. Since protocol 5.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub projects: Vec<(RowKey, Name)>,
 }
 
 impl Event {
-    /// About how much memory it takes, bytes. The bound on the ring rests on it, so it must be the
-    /// same everywhere: it is computed from the content and not measured.
+    /// Estimates the event's memory, bytes. The ring's limit depends on it and must be the same on every node, so it is
+    /// computed from the content, not measured.
     #[must_use]
     pub fn weight_bytes(&self) -> usize {
         const EVENT: usize = 512;
         EVENT + self.changes.iter().map(Change::weight_bytes).sum::<usize>()
     }
 
-    /// The project that a changed row belongs to, or did; none for what belongs to the cluster.
+    /// The project of a changed or removed row. `None` if the row belongs to the cluster.
     #[must_use]
     pub fn project_of<'a>(&'a self, change: &'a Change) -> Option<&'a Name> {
         let removed = || self.projects.iter().find(|(key, _)| *key == change.key());
@@ -62,19 +62,19 @@ impl Event {
 
 impl Change {
     pub(crate) fn weight_bytes(&self) -> usize {
-        // Rows are shared with the tables while they are current; what is counted is what they cost
-        // once they are not. Texts dominate where they are long.
+        // A current row is shared with its table; this counts its cost after it has been replaced there. Long texts
+        // dominate that cost.
         const ROW: usize = 512;
         ROW + self.row().text_bytes()
     }
 
-    /// The noun's word for what it is about; see [`Resource::KIND`](crate::table::Resource::KIND).
+    /// The row's kind; see [`Resource::KIND`](crate::table::Resource::KIND).
     #[must_use]
     pub fn kind(&self) -> &'static str {
         self.row().kind()
     }
 
-    /// The project that the row belongs to, as far as the change itself tells it.
+    /// The row's project. For a removed row it is known only if the key contains it.
     #[must_use]
     pub fn project(&self) -> Option<&Name> {
         if let Change::Project(Row::Delete(name)) | Change::Lock(Row::Delete((name, _))) = self {
@@ -83,7 +83,7 @@ impl Change {
         self.row().project()
     }
 
-    /// Which row it is about.
+    /// The row's kind and key.
     #[must_use]
     pub fn key(&self) -> RowKey {
         self.row().key()
@@ -140,18 +140,18 @@ impl Ring {
         self.events.len() > limit::EVENTS_MAX || self.weight_bytes > bytes_max
     }
 
-    /// Sets what was dropped before the first event, when a ring is restored.
+    /// Sets the revision of the newest dropped event, when a ring is restored.
     pub(crate) fn set_floor(&mut self, floor: Revision) {
         self.floor = floor;
     }
 
-    /// The newest event that is gone. A watch that starts before it has missed something.
+    /// The revision of the newest dropped event. A watch that starts before it has missed events.
     #[must_use]
     pub fn floor(&self) -> Revision {
         self.floor
     }
 
-    /// The newest event, or the newest one that is gone when there is none.
+    /// The revision of the newest event, or the floor if the ring is empty.
     #[must_use]
     pub fn newest(&self) -> Revision {
         self.events.last().map_or(self.floor, |event| event.revision)
@@ -160,7 +160,7 @@ impl Ring {
     /// The events after `since`, oldest first.
     ///
     /// # Errors
-    /// [`Compacted`] when some of them are gone.
+    /// [`Compacted`] if some of them have been dropped.
     pub fn after(&self, since: Revision) -> Result<impl Iterator<Item = &Arc<Event>>, Compacted> {
         if since < self.floor {
             return Err(Compacted { floor: self.floor });
@@ -181,19 +181,19 @@ impl Ring {
         self.events.len()
     }
 
-    /// Whether there are none.
+    /// Whether the ring has no events.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.events.is_empty()
     }
 }
 
-/// Events that a watcher asked for are gone: list again and watch from there.
+/// Events that a watcher requested have been dropped. It must list again and watch from that revision.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error(
     "events up to revision {floor} are no longer kept; list the objects again and watch from that list's revision"
 )]
 pub struct Compacted {
-    /// The newest event that is gone.
+    /// The revision of the newest dropped event.
     pub floor: Revision,
 }

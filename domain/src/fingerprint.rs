@@ -175,7 +175,7 @@ impl Serializer for &mut Writer<'_> {
         self.fields(of, count)
     }
 
-    /// As the codec has it: ids are bytes and no text.
+    /// As in the codec, so that ids are written as bytes, not as text.
     fn is_human_readable(&self) -> bool {
         false
     }

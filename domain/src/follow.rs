@@ -1,14 +1,14 @@
-//! What follows from what has changed: the one step after the rules of a command.
+//! Effects and rechecks: the step that runs after a command's handler.
 //!
-//! A rule writes what was asked or seen into its own noun's rows, and nothing else. What it wants of others' rows it says
-//! as a `Consequence`. Each row that is written queues rechecks, and these run until nothing
-//! follows. Rechecks have a fixed order, so every node gets the same.
+//! A handler writes only rows of its own resource. It requests changes to other rows as effects (`Consequence`). Each
+//! written row queues rechecks, which run until the queue is empty. Rechecks have a fixed order, so every node gets the
+//! same result.
 //!
 //! ```text
-//!  command ─► rule ─► own rows, consequences ─► rows ─► rechecks ─► rows ─► … ─► nothing more ─► workers are handed out
+//!  command ─► handler ─► own rows, effects ─► rows ─► rechecks ─► rows ─► … ─► queue is empty ─► workers are assigned
 //! ```
 //!
-//! A command with many rows, such as the reports of a node, is as many small commands: each is followed by itself.
+//! A command with many items, such as a node's reports, acts like many small commands: this step runs after each item.
 
 mod consequence;
 
@@ -22,18 +22,18 @@ use crate::{
     operation, vm,
 };
 
-/// The key of something to evaluate again after a change. The least runs first.
+/// The key of something to evaluate again after a change. The lowest key runs first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Recheck {
-    /// A host became reachable or unreachable, or was taken up again.
+    /// A host became reachable or unreachable, or its lease was granted again.
     HostReachability(HostId),
-    /// It became known that guests of a host have ended.
+    /// There is new evidence that a host's guests have ended.
     Ended(HostId),
-    /// The VM has an instance on another host, or an operation that was not under way: can that be worked on?
+    /// The VM got an instance on another host, or a new operation: check whether the operation can begin.
     Place(VmId),
     /// The VM, its instances or its operation have changed.
     Vm(VmId),
-    /// Hosts or pools came or went: disks may be removable that were not.
+    /// Hosts or pools were added or removed, so more disks may be removable.
     Pools,
 }
 
@@ -43,10 +43,10 @@ pub type RecheckQueue = BTreeSet<Recheck>;
 /// More rechecks than this in a row mean that two handlers undo each other.
 const RECHECKS_MAX: usize = 10_000_000;
 
-/// Does what rules have said, then goes over what was touched until nothing follows.
+/// Applies the queued effects, then runs rechecks until none is left.
 ///
 /// # Panics
-/// When there is no end: the command is then refused as a bug, on every node alike.
+/// If the rechecks never end. The command is then refused as a bug, on every node.
 pub(crate) fn follow(draft: &mut Draft) {
     draft.step(|draft| {
         while let Some(next) = draft.next_consequence() {
@@ -76,7 +76,7 @@ fn run_rechecks(draft: &mut Draft) {
     unreachable!("consequences without end");
 }
 
-/// Most VMs have nothing to settle, and each look at a table takes time.
+/// Reconciles a VM. Most VMs need only the last step, so the others are skipped to save table lookups.
 fn settle(draft: &mut Draft, id: VmId) {
     let Some(vm) = draft.state().vms.get(&id) else { return };
     let (goes, has_changes) = (vm.deleting, vm.has_disk_changes());
@@ -96,7 +96,7 @@ mod tests {
     #[test]
     #[cfg(debug_assertions)]
     #[should_panic(expected = "say it as a consequence")]
-    fn a_rule_writes_no_row_of_another_noun() {
+    fn handler_that_writes_another_resource_panics() {
         let mut draft = Draft::new(State::default(), Principal::Founder, 0);
         draft.ruled(&["vm"], |draft| draft.put(Project::new(Name::default_project(), false)));
     }

@@ -1,14 +1,16 @@
-//! A host: a machine that runs VMs, or a zone in which machines are rented, driven by one node at a time.
+//! Hosts. A host is a machine that runs VMs, or a provider's zone in which machines are rented. One node at a time
+//! drives it.
 //!
 //! ```text
-//!            grant                lease lapsed
-//!  (absent) ───────▶ Ready ──────────────────────▶ Lost, or Unattended: see `silence`
+//!            grant                lease expired
+//!  (absent) ───────▶ Ready ──────────────────────▶ Lost or Unattended: see `Status`
 //!                      ▲                             │
 //!                      └───────── new grant ─────────┘
 //! ```
 //!
-//! Beside that, a person may cordon a host, so that no instances come, or drain it, so that VMs leave. It is drained
-//! when nothing is left on it. Of a lost host `fencing` says whether its guests are known to have ended.
+//! Independently of that, an admin can cordon a host, so that it gets no new instances, or drain it, so that its VMs
+//! leave. It is drained when no instance is left. For a lost host, `fencing` decides whether its guests are known to
+//! have ended.
 
 mod capability;
 mod capacity;
@@ -57,20 +59,20 @@ use crate::{
     table::{Resource, rename},
 };
 
-/// What a host is.
+/// The kind of a host, with the fields that only this kind has.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Kind {
-    /// A machine of our own.
+    /// One of the cluster's own machines.
     Machine(Machine),
     /// A zone of a provider.
     Rented(Zone),
 }
 
-/// A host.
+/// A machine or a provider's zone on which VMs can be placed.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(from = "encoded::Encoded", into = "encoded::Encoded")]
 pub struct Host {
-    /// Its identity.
+    /// Its unique id.
     pub id: HostId,
     /// Its name, unique in the cluster.
     pub name: Name,
@@ -78,28 +80,28 @@ pub struct Host {
     pub node: NodeId,
     /// The driver's kind: `libvirt` or `simulator`.
     pub driver: Name,
-    /// What its driver cannot do.
+    /// The capabilities that its driver lacks.
     pub lacks: BTreeSet<Capability>,
     /// Whether a node drives it.
     pub status: Status,
     /// The fence of the lease.
     pub fence: Fence,
-    /// Whether instances may come, and are to leave.
+    /// Open, cordoned or draining.
     pub schedule: Schedule,
-    /// Labels that people gave it, for the rules of VMs.
+    /// Labels for the placement rules of VMs.
     pub labels: Labels,
-    /// The operation that empties it, while one does.
+    /// The drain operation, while one is in progress.
     pub drain: Option<OperationId>,
-    /// Lease time at which it was taken up, milliseconds.
+    /// When the lease was granted: lease time, milliseconds.
     pub granted_ms: u64,
-    /// What it is.
+    /// Machine or zone.
     pub kind: Kind,
     /// The entry that changed it last.
     pub revision: Revision,
 }
 
 impl Host {
-    /// How large it is for VMs. A zone has no size: what is rented there is limited by what it costs, see `rental`.
+    /// The capacity available to VMs. `None` for a zone, which is limited by cost instead: see `rental`.
     #[must_use]
     pub fn size(&self) -> Option<Capacity> {
         match &self.kind {
@@ -108,7 +110,7 @@ impl Host {
         }
     }
 
-    /// What VMs may take in all, to compare with what they need.
+    /// Like [`Host::size`], but unlimited for a zone.
     #[must_use]
     pub fn allocatable(&self) -> Capacity {
         self.size().unwrap_or(Capacity::UNLIMITED)
@@ -165,14 +167,14 @@ impl State {
         self.indexes.host_names.values().filter_map(|id| self.hosts.get(id))
     }
 
-    /// What instances take of `host`.
+    /// The capacity that is allocated on `host`.
     #[must_use]
     pub fn used_on(&self, host: HostId) -> Capacity {
         self.indexes.used.of(&host)
     }
 }
 
-/// Takes the lease of a host away at once.
+/// Revokes a host's lease immediately, and marks the host as unreachable.
 pub(crate) fn lose(draft: &mut Draft, id: HostId) {
     draft.revoke_lease(id);
     draft.recheck(Recheck::HostReachability(id));
@@ -187,15 +189,15 @@ pub(crate) fn lose(draft: &mut Draft, id: HostId) {
     }
 }
 
-/// Nobody drives the hosts of a node that was removed: no VM may be placed on them from here on. The leases of zones
-/// lapse by themselves: until then the node may still change something at the cloud, and no other one may.
+/// Revokes the leases of a removed node's machines, so that no more VMs are placed on them. Leases of zones are left to
+/// expire: until then the node may still call the provider, so no other node may.
 pub(crate) fn node_gone(draft: &mut Draft, node: NodeId) {
     let is_its = |host: &&Arc<Host>| host.node == node && host.zone().is_none();
     let hosts: Vec<_> = draft.state().hosts.values().filter(is_its).map(|host| host.id).collect();
     hosts.into_iter().for_each(|host| lose(draft, host));
 }
 
-/// What a host's coming and going means for what is to be done on it.
+/// Updates the operations, disk moves and instances on a host after its reachability or lease has changed.
 pub(crate) fn heard(draft: &mut Draft, id: HostId) {
     let state = draft.state();
     let ready = state.hosts.get(&id).is_some_and(|host| host.is_reachable());

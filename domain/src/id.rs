@@ -21,18 +21,18 @@ macro_rules! uuid_kinds {
     )+};
 }
 
-// Ids are minted by whoever proposes (UUID v7) and never by `decide`: the law has no randomness,
-// and an id derived from a log index could come back after a recovery that loses a suffix.
+// The proposer generates ids (UUID v7), never `decide`. The state machine has no randomness, and an id derived from a
+// log index could repeat after a recovery that loses the end of the log.
 uuid_kinds! {
-    /// A VM: the promise made to a user.
+    /// A VM, as the user defined it.
     VmKind = "vm" => VmId;
-    /// An instance: what exists of a VM on one host.
+    /// An instance: a VM's guest and disks on one host.
     InstanceKind = "instance" => InstanceId;
     /// A machine that runs VMs.
     HostKind = "host" => HostId;
     /// A disk image or a kernel with its initrd.
     ImageKind = "image" => ImageId;
-    /// A long task somebody may wait for.
+    /// A long-running task that clients can wait for.
     OperationKind = "operation" => OperationId;
     /// A bearer credential of the API.
     CredentialKind = "credential" => CredentialId;
@@ -46,11 +46,11 @@ uuid_kinds! {
     StoreKind = "store" => StoreId;
     /// One boot of a host's hypervisor: a newer boot proves that older instances ended.
     BootKind = "boot" => BootId;
-    /// A pool of disks: the identity that lies in it, whatever hosts call it.
+    /// A storage pool. The id is stored in the pool, so it does not depend on hosts' names for it.
     PoolKind = "pool" => PoolId;
-    /// A disk that lives on by itself.
+    /// A disk that exists independently of VMs.
     VolumeKind = "volume" => VolumeId;
-    /// A moment of a VM's disks.
+    /// A point-in-time state of a VM's disks.
     SnapshotKind = "snapshot" => SnapshotId;
     /// An account at a cloud.
     ProviderKind = "provider" => ProviderId;
@@ -58,11 +58,11 @@ uuid_kinds! {
     RequestKind = "request" => RequestId;
 }
 
-/// A node, a peer of the Raft group: the log index of the entry that admitted it, so an id is never
-/// given twice. The node that creates the cluster is 1.
+/// The id of a node in the Raft group: the log index of the entry that admitted it, so no id is reused. The node that
+/// creates the cluster is 1.
 pub type NodeId = u64;
 
-/// SHA-256, the one digest of this code base; of the history alone a fingerprint, which takes less time.
+/// A 32-byte digest. It is SHA-256 everywhere except in the history's hash, which uses the faster [`Digest::quick`].
 #[derive(
     Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, serde::Serialize, serde::Deserialize,
 )]
@@ -85,8 +85,8 @@ impl Digest {
         Digest(hasher.finalize().into())
     }
 
-    /// A fingerprint of `parts`, in a small part of the time: XXH3, of each by itself and then of those together. It tells
-    /// apart what differs by accident, not what somebody has made alike.
+    /// Computes a fast, non-cryptographic hash: XXH3 of each part, then of those hashes together. It detects accidental
+    /// differences, but an attacker can construct collisions.
     #[must_use]
     pub fn quick(parts: &[&[u8]]) -> Digest {
         let each = parts.iter().flat_map(|part| XxHash3_128::oneshot(part).to_be_bytes());
@@ -105,7 +105,7 @@ impl Digest {
         Digest(sha2::Sha256::digest(bytes).into())
     }
 
-    /// The digest that `bytes` already are.
+    /// Wraps an existing digest without hashing it.
     #[must_use]
     pub const fn from_bytes(bytes: [u8; 32]) -> Digest {
         Digest(bytes)

@@ -1,4 +1,4 @@
-//! An image: what VMs boot from.
+//! Images: the disks or kernels that VMs boot from.
 
 mod command;
 pub mod content;
@@ -22,7 +22,7 @@ use crate::{
     variants::variants,
 };
 
-/// What a file of an image is.
+/// The role and format of a file in an image.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[derive(strum::IntoStaticStr, strum::VariantArray)]
@@ -41,7 +41,7 @@ pub enum Part {
 variants!(Part: as_str, ALL);
 
 impl Part {
-    /// The part of that name.
+    /// The inverse of `as_str`.
     #[must_use]
     pub fn named(name: &str) -> Option<Part> {
         Part::ALL.into_iter().find(|part| part.as_str() == name)
@@ -52,7 +52,7 @@ impl Part {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct File {
-    /// What it is.
+    /// Its role and format.
     pub part: Part,
     /// SHA-256 of its bytes; its name in every store.
     pub sha256: Digest,
@@ -60,23 +60,23 @@ pub struct File {
     pub size_bytes: u64,
 }
 
-/// An image. Its files never change: another content is another image.
+/// A disk or kernel that VMs boot from. Its files are immutable: different content needs a new image.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Image {
-    /// Its identity.
+    /// Its unique id.
     pub id: ImageId,
-    /// Its name, unique in its project, or among those of none.
+    /// Its name, unique in its project, or among the shared images.
     pub name: Name,
-    /// The one project that may use it; every project when none is named.
+    /// The only project that may use it. `None`: it is shared with all projects.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub project: Option<Name>,
     /// One disk, or a kernel with an initrd, or neither: a simulated host needs no bytes.
     pub files: Vec<File>,
-    /// The size of the disk that it brings, MiB; 0 when it brings none, or none has measured it.
+    /// The virtual size of its disk, MiB. 0 if it has no disk, or that has not been measured yet.
     #[serde(default, skip_serializing_if = "crate::state::is_zero")]
     pub disk_mib: u32,
-    /// Where it came from, for people.
+    /// Where it came from; for display only.
     pub origin: String,
     /// The nodes that hold a copy of every file.
     #[serde(default)]
@@ -92,7 +92,7 @@ impl Image {
         self.files.iter().any(|file| file.part == Part::Kernel)
     }
 
-    /// The disk it brings, if any.
+    /// Its disk file, if it has one.
     #[must_use]
     pub fn disk(&self) -> Option<&File> {
         self.files.iter().find(|file| matches!(file.part, Part::Qcow2 | Part::Raw))
@@ -123,20 +123,20 @@ impl Resource for Image {
 }
 
 impl State {
-    /// The image called `name` that every project may use.
+    /// The shared image called `name`.
     #[must_use]
     pub fn image_named(&self, name: &Name) -> Option<&Arc<Image>> {
         self.images.get(self.indexes.image_names.get(&(None, name.clone()))?)
     }
 
-    /// The image that `name` means in a project: its own, or else one that every project may use.
+    /// Resolves `name` in a project: the project's own image, or else a shared one.
     #[must_use]
     pub fn image_in(&self, project: &Name, name: &Name) -> Option<&Arc<Image>> {
         let own = self.indexes.image_names.get(&(Some(project.clone()), name.clone()));
         own.and_then(|id| self.images.get(id)).or_else(|| self.image_named(name))
     }
 
-    /// All images: first those that every project may use, then those of one project after the other; by name.
+    /// All images, sorted by project and then by name. Shared images come first.
     pub fn images_by_name(&self) -> impl Iterator<Item = &Arc<Image>> {
         self.indexes.image_names.values().filter_map(|id| self.images.get(id))
     }
@@ -149,9 +149,8 @@ impl State {
 }
 
 impl Image {
-    /// Whether `node` is one of those that keep a copy, needed there or not, so that a node may be
-    /// lost. Which ones they are follows from the members alone: as many as there are copies, and
-    /// others for each image.
+    /// Whether `node` must keep a copy even if its hosts do not need one, so that the image survives the loss of a
+    /// node. Rendezvous hashing over `members` chooses [`limit::IMAGE_COPIES`] nodes for each image.
     #[must_use]
     pub fn is_kept_by(&self, node: NodeId, members: impl Iterator<Item = NodeId>) -> bool {
         let rank = |node: NodeId| {
@@ -163,7 +162,7 @@ impl Image {
     }
 }
 
-/// Takes a removed node from the holders of all images.
+/// Drops a removed node from the holders of all images.
 pub(crate) fn forget_holder(draft: &mut Draft, node: NodeId) {
     let held = draft.state().images.values().filter(|image| image.holders.contains(&node));
     let held: Vec<Image> = held.map(|image| Image::clone(image)).collect();

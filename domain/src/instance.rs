@@ -1,33 +1,32 @@
-//! An instance: what exists of a VM on one host.
+//! Instances. An instance is a VM's guest and disks on one host.
 //!
 //! ```text
 //!              prepared            started                 ended
 //!  Reserved ─────────────▶ Ready ─────────▶ Running ─────────────────▶ Stopped
 //!     ▲  │                                   │  ▲                      │  │
-//!     │  │ cannot be made             paused │  │ resumed       started│  │
+//!     │  │ creation failed            paused │  │ resumed       started│  │
 //!     │  ▼                                   ▼  │                      │  │
 //!     │ Failed ◀── a permanent failure ──── Paused ◀───────────────────┘  │
 //!     │                                                                   │
-//!     └────────── gone though nobody released it ◀────────────────────────┘
+//!     └────────── missing, although not released ◀────────────────────────┘
 //!
 //!  released: the row is deleted.
 //! ```
 //!
-//! Only what a driver saw moves an instance from phase to phase; what is under way ("stopping") follows
-//! from the phase and the VM's wish and is not stored. An instance whose host lost its lease is
-//! *unknown*: its row keeps the last phase seen, and [`State::is_known`] says what it is worth.
+//! Only a driver's observation changes an instance's phase. Transitional states such as "stopping" are derived from the
+//! phase and the VM's desired state, and are not stored. An instance on a lost host is *unknown*: its row keeps the
+//! last observed phase, and [`State::is_known`] says whether that can be relied on.
 //!
-//! A live migration makes a second instance. It is `Incoming` until one entry makes it the `Active` one;
-//! what is then left of the other is `Retiring`. `migration` has the rules.
+//! A live migration creates a second instance. It is `Incoming` until one entry, the switch, makes it `Active` and the
+//! source `Retiring`. `migration` has the rules.
 //!
 //! ```text
 //!  target   Reserved ──▶ Ready ──▶ Arrived ──┐ switch: becomes Active and Paused, is resumed
 //!  source   Running ───────────▶ Yielded ────┘ switch: becomes Retiring, is released
 //! ```
 //!
-//! A VM that is stopped moves in the same way, by a guest that never executes: its source stays
-//! `Stopped` until it has yielded, and its target, once switched to, is `Arrived` until that guest is
-//! ended.
+//! A stopped VM migrates the same way, using a helper guest that never executes. The source stays `Stopped` until it
+//! has yielded. After the switch the target stays `Arrived` until the helper guest is killed.
 
 mod address;
 mod command;
@@ -74,39 +73,39 @@ use crate::{
     vm::{Vm, VmSpec},
 };
 
-/// How far an instance is, as last seen.
+/// The last observed state of an instance.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[derive(strum::VariantArray)]
 pub enum Phase {
-    /// The host is to make it; capacity is taken.
+    /// Capacity is allocated, and the host has yet to create the instance.
     Reserved,
-    /// Made, never started.
+    /// Created, but never started.
     Ready,
-    /// The guest executes.
+    /// The guest is running.
     Running,
-    /// The guest stands still in memory.
+    /// The guest is paused in memory.
     Paused,
-    /// The guest ended; the disks are there.
+    /// The guest has ended; the disks exist.
     Stopped,
-    /// It cannot be made or started without a change.
+    /// It cannot be created or started without a change.
     Failed,
-    /// A guest has come here, whole and standing still; only the switch lets it go on.
+    /// A migrated guest has arrived completely and is paused. It may resume only after the switch.
     Arrived,
-    /// The guest has left: it has not executed here since the copy of it was whole, and it cannot.
+    /// The guest has left. It has not executed here since its copy was complete, and cannot do so again.
     Yielded,
 }
 
 variants!(Phase: ALL);
 
 impl Phase {
-    /// Whether there are disks and no guest.
+    /// Whether it has disks but no guest.
     #[must_use]
     pub const fn is_at_rest(self) -> bool {
         matches!(self, Phase::Ready | Phase::Stopped)
     }
 
-    /// Whether its disks are there, and nobody brings or takes them.
+    /// Whether its disks exist and are not being created or handed over.
     #[must_use]
     pub const fn has_disks(self) -> bool {
         match self {
@@ -115,24 +114,24 @@ impl Phase {
         }
     }
 
-    /// The phase after a driver saw `observed`. Seeing is believing: every phase may follow every
-    /// other, since anybody with a shell on the host can stop, start or remove an instance.
+    /// Returns the phase after a driver saw `observed`. Any phase may follow any other, because a user with a shell on
+    /// the host can stop, start or remove an instance.
     #[must_use]
     pub const fn next(self, observed: Observed) -> Phase {
         match (self, observed) {
             (Phase::Failed, Observed::Absent | Observed::Ready | Observed::Stopped(_)) => {
                 Phase::Failed
             }
-            // What is left of a guest that was sent away are disks.
+            // A guest that migrated away leaves only its disks.
             (_, Observed::Absent | Observed::Stopped(Ended::Migrated)) => Phase::Reserved,
-            // A driver cannot always tell an instance that never ran from one that ended long ago.
+            // A driver cannot always distinguish an instance that never ran from one that ended long ago.
             (Phase::Stopped, Observed::Ready) | (_, Observed::Stopped(_)) => Phase::Stopped,
             (_, Observed::Ready | Observed::Incoming) => Phase::Ready,
             (
                 Phase::Reserved | Phase::Ready | Phase::Arrived | Phase::Failed,
                 Observed::Arrived,
             ) => Phase::Arrived,
-            // It was switched to, and has not been resumed yet.
+            // The switch has happened, but the guest has not been resumed yet.
             (_, Observed::Arrived) => Phase::Paused,
             (_, Observed::Running) => Phase::Running,
             (_, Observed::Paused) => Phase::Paused,
@@ -140,7 +139,7 @@ impl Phase {
     }
 }
 
-/// What an instance is to its VM, which has one active instance at most, and at most one other.
+/// An instance's role in its VM. A VM has at most one active instance and at most one other.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Role {
@@ -153,80 +152,78 @@ pub enum Role {
     Retiring,
 }
 
-/// Where a guest can be sent, as the receiving host's driver says.
+/// The destination of a migration, as described by the target's driver.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Landing {
     /// The address that the sending driver connects to.
     pub address: String,
-    /// The instance as it is to be there, in the driver's own words.
+    /// The instance's definition on the target, in a format specific to the driver.
     pub definition: String,
 }
 
-/// What exists of a VM on one host.
+/// A VM's guest and disks on one host.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Instance {
-    /// Its identity. Hypervisors know it by its VM's, of which a host has one instance at most.
+    /// Its unique id. Hypervisors use the VM's id instead, since a host has at most one instance of a VM.
     pub id: InstanceId,
-    /// The VM whose instance it is.
+    /// The VM that it belongs to.
     pub vm: VmId,
     /// The host it is on.
     pub host: HostId,
-    /// What it is to the VM.
+    /// Active, or the other instance of a migration or failover.
     #[serde(default)]
     pub role: Role,
-    /// The revision of the entry that placed it here. Hosts refuse calls with a lower one.
+    /// The revision of the entry that placed it here or last renewed its fence. Drivers refuse calls with a lower one.
     pub fence: Fence,
-    /// How far it is.
+    /// Its last observed state.
     pub phase: Phase,
-    /// What it was made from, or started with the last time.
+    /// The spec that it was created from, or last started with.
     pub spec: Arc<VmSpec>,
-    /// The generation of `spec`; 0 for one that was adopted and not started since.
+    /// The generation of `spec`. 0 if it was adopted and has not been started since.
     pub generation: u32,
-    /// What it takes of its host: enough for `spec` and for what the VM will start with next.
+    /// The capacity allocated on its host: enough for `spec`, and for the spec of the VM's next start.
     pub booked: Capacity,
-    /// Reboots it has had.
+    /// The number of reboots so far.
     #[serde(default)]
     pub reboots: u32,
-    /// Starts it has had under this fence: a guest that starts and ends between two reports is seen
-    /// by it.
+    /// The number of starts under this fence. It reveals a guest that started and ended between two reports.
     #[serde(default)]
     pub starts: u32,
-    /// Changes of its disks and cards that are done.
+    /// The number of finished changes to its disks and NICs.
     #[serde(default, skip_serializing_if = "crate::state::is_zero")]
     pub changes: u32,
     /// The newest layer of its disks that began with the guest's file systems frozen.
     #[serde(default, skip_serializing_if = "crate::state::is_zero")]
     pub frozen: Layer,
-    /// How it ended the last time.
+    /// How its guest last ended.
     #[serde(default)]
     pub ended: Option<Ended>,
-    /// The last failure, while it matters.
+    /// The latest failure, until it is cleared.
     #[serde(default)]
     pub failure: Option<String>,
-    /// Whether its host's guard ends the guest when the host's lease runs out, whatever of it was
-    /// started last.
+    /// Whether the host's guard ends the guest when the lease expires, whichever spec the guest was last started with.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub guarded: bool,
-    /// Whether it is from an epoch before, and was not seen to run since: what has become of its VM
-    /// meanwhile is not known.
+    /// Whether it is from an earlier epoch and has not been seen running since. If so, the VM may have changed or moved
+    /// in the lost part of the log.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub inherited: bool,
-    /// Whether its disks are set aside, and not removed, when it goes: its VM was started elsewhere without them.
+    /// Whether its disks are kept as orphaned disks when it is removed, because its VM failed over without them.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub keeps: bool,
-    /// Where it can be sent, while it is incoming and ready.
+    /// The address and definition for the source, while this instance is incoming and ready.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub landing: Option<Landing>,
-    /// The IP addresses of the guest that executes, as far as they are known.
+    /// The known IP addresses of the running or paused guest.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub addresses: Vec<IpAddr>,
-    /// The machine that is rented for it, if its host is a zone: the one that it has, or will have from its next start on.
-    /// None there once it is certain that there is none.
+    /// In a zone, its rented machine: the current one, or the one for its next start. `None` in a zone only once it is
+    /// certain that no machine exists.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rental: Option<Arc<Rental>>,
-    /// The rental of a machine that was reported missing. It counts again if the machine turns up. Since protocol 6.
+    /// The rental of a machine that was reported missing. It is restored if the machine reappears. Since protocol 6.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub lost_rental: Option<Arc<Rental>>,
     /// The rented machine, once a driver has seen it. Since protocol 6.
@@ -237,7 +234,7 @@ pub struct Instance {
 }
 
 impl Instance {
-    /// Whether it is still as it was before the cluster knew it: no spec of ours has made it so.
+    /// Whether it was adopted and has not been started from a spec since.
     #[must_use]
     pub const fn is_as_adopted(&self) -> bool {
         self.generation == 0
@@ -247,7 +244,7 @@ impl Instance {
 impl Resource for Instance {
     type Key = InstanceId;
     const KIND: &'static str = "instance";
-    // Its VM does.
+    // Its VM blocks the deletion of the project.
     const KEEPS_PROJECT: bool = false;
 
     fn key(&self) -> InstanceId {
@@ -301,7 +298,7 @@ impl Resource for Instance {
         if let Some((vm, before)) = booked {
             project::booking_changed(state, vm, before);
         }
-        // Whether a VM has an instance at all has not changed otherwise.
+        // Only a new or deleted instance, or a change of role, affects whether the VM is unplaced.
         let Some(vm) = new.or(old).filter(|_| moved).map(|instance| instance.vm) else { return };
         let wants = state.vms.get(&vm).is_some_and(|vm| !vm.deleting);
         let unplaced = wants && !state.indexes.instances_by_vm.contains_key(&vm);
@@ -359,13 +356,13 @@ impl State {
             .filter_map(|(_, id)| self.instances.get(id))
     }
 
-    /// Whether what the row says of `instance` can be relied on.
+    /// Whether the row's observed state can be relied on: its host is not lost.
     #[must_use]
     pub fn is_known(&self, instance: &Instance) -> bool {
         self.hosts.get(&instance.host).is_some_and(|host| host.knows_its_guests())
     }
 
-    /// Whether something can be done with `instance` now: a node drives its host.
+    /// Whether actions on `instance` are possible now: a node drives its host.
     #[must_use]
     pub fn is_reachable(&self, instance: &Instance) -> bool {
         self.hosts.get(&instance.host).is_some_and(|host| host.is_reachable())

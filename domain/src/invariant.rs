@@ -1,5 +1,5 @@
-//! What holds in every state, whatever was asked in whatever order. One file per invariant; they
-//! are run by property tests, by debug builds after every entry, and by the fault tests.
+//! Invariants that hold in every state, after any sequence of commands; one file each. Property tests and fault tests
+//! check them, and so do debug builds after every entry.
 
 mod alert_has_rule;
 mod capacity_kept;
@@ -14,9 +14,9 @@ use crate::State;
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("invariant {name} is broken: {detail}")]
 pub struct Broken {
-    /// The invariant.
+    /// The invariant's name.
     pub name: &'static str,
-    /// Where and how.
+    /// Describes the violation.
     pub detail: String,
 }
 
@@ -32,10 +32,10 @@ pub const ALL: &[(&str, Check)] = &[
     ("alert-has-rule", alert_has_rule::check),
 ];
 
-/// Checks all of them. Costs time in proportion to the whole state.
+/// Checks all invariants. Takes time in proportion to the size of the state.
 ///
 /// # Errors
-/// The first one that is broken.
+/// The first invariant that is broken.
 pub fn check(state: &State) -> Result<(), Broken> {
     for (name, check) in ALL {
         check(state).map_err(|detail| Broken { name, detail })?;

@@ -1,4 +1,4 @@
-//! An issuer: an identity provider with which people sign in, by OpenID Connect.
+//! Issuers: the OpenID Connect identity providers at which users sign in.
 
 use std::{collections::BTreeMap, sync::Arc};
 
@@ -15,22 +15,22 @@ use crate::{
     table::Resource,
 };
 
-/// An issuer.
+/// An OpenID Connect identity provider.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Issuer {
-    /// Its name and identity.
+    /// Unique in the cluster; also the issuer's key.
     pub name: Name,
-    /// What it calls itself in its tokens, and where it is. It never changes: people are known by it.
+    /// The issuer URL, as in the `iss` claim of its tokens. It never changes, because users' identities depend on it.
     pub url: String,
-    /// What it calls the cluster.
+    /// The cluster's client id at the issuer.
     pub client_id: String,
-    /// What the cluster proves that with, if it has to.
+    /// The cluster's client secret, if the issuer requires one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub client_secret: Option<Sealed>,
-    /// The claim with the groups of a person.
+    /// The name of the claim that lists a user's groups.
     pub groups_claim: String,
-    /// The scopes that it is asked for besides `openid`, with spaces between them.
+    /// The scopes to request besides `openid`, separated by spaces.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub scopes: String,
     /// The entry that changed it last.
@@ -38,7 +38,7 @@ pub struct Issuer {
 }
 
 impl Issuer {
-    /// What the client secret of this issuer is sealed for.
+    /// The context to which this issuer's sealed client secret is bound.
     #[must_use]
     pub fn secret_of(name: &Name) -> String {
         format!("issuer {name}")
@@ -61,17 +61,17 @@ impl Issuer {
     }
 }
 
-/// What may be asked of issuers. All of it is known since protocol 5.
+/// A command for issuers. Since protocol 5.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub enum IssuerCommand {
-    /// Add one.
+    /// Adds an issuer.
     Create(Box<Issuer>),
-    /// Replace the row of this revision by a new one. Its URL stays.
+    /// Replaces an issuer, if it still has the given revision. Its URL does not change.
     Update(Box<Issuer>),
-    /// Forget it, with all roles that its people have, and end their sign-ins.
+    /// Deletes an issuer and its members, and revokes their logins.
     Delete {
-        /// Its name.
+        /// The issuer's name.
         name: Name,
     },
 }
@@ -132,7 +132,7 @@ impl ResourceCommand for IssuerCommand {
 
 fn put(draft: &mut Draft, new: Issuer, old_secret: Option<&Sealed>) -> Result<(), Rejected> {
     new.check()?;
-    // One that stays may have been given up with its key.
+    // Do not check an unchanged secret: it may have been abandoned with its key.
     if let Some(secret) = new.client_secret.as_ref().filter(|secret| Some(*secret) != old_secret) {
         secret.check(draft.state())?;
     }
@@ -141,12 +141,12 @@ fn put(draft: &mut Draft, new: Issuer, old_secret: Option<&Sealed>) -> Result<()
     Ok(())
 }
 
-/// The issuer of this name.
+/// Returns the issuer with this name, or a not-found error.
 pub(crate) fn existing<'a>(state: &'a State, name: &Name) -> Result<&'a Arc<Issuer>, Rejected> {
     state.issuers.get(name).ok_or_else(|| Rejected::not_found(Issuer::KIND, name))
 }
 
-/// There is a new data key, with which the client secrets are sealed.
+/// Replaces the client secrets with those sealed with a new data key.
 pub(crate) fn reseal(draft: &mut Draft, sealed: BTreeMap<Name, Sealed>) {
     for (name, secret) in sealed {
         if let Some(issuer) = draft.state().issuers.get(&name) {

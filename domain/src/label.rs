@@ -1,4 +1,4 @@
-//! Keys of labels. People bring them along from other tools, so they may be more than names.
+//! Label keys. Users bring them from other tools, so they allow more characters than names do.
 
 use std::collections::BTreeMap;
 
@@ -12,12 +12,12 @@ use crate::{
 /// Labels: keys and their values.
 pub type Labels = BTreeMap<LabelKey, String>;
 
-/// `^[A-Za-z0-9._/-]{1,317}$`: every key that Kubernetes takes, such as `app.kubernetes.io/name`. It has none of the
-/// signs that mean something in a filter or in `KEY=VALUE`.
+/// `^[A-Za-z0-9._/-]{1,317}$`: this covers every Kubernetes label key, such as `app.kubernetes.io/name`. It excludes
+/// the characters that are special in filters and in `KEY=VALUE`.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct LabelKey(SmolStr);
 
-/// Why a text is no [`LabelKey`].
+/// The text is not a valid [`LabelKey`].
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error(
     "{0:?} is not a valid label key: use 1 to {KEY_BYTES_MAX} of A-Z, a-z, 0-9, '.', '_', '-' and '/'"
@@ -73,7 +73,7 @@ mod tests {
 
     #[test]
     fn keys_of_other_tools_pass() {
-        // Each with the protocol that reads it.
+        // Each key with the oldest protocol that accepts it.
         let good = [
             ("tier", 4),
             ("a-1-", 4),

@@ -1,10 +1,10 @@
-//! The law of a NovaCron cluster: what it consists of, what may be asked of it, and what follows.
+//! The state machine of a NovaCron cluster: its resources, commands and their effects.
 //!
-//! Pure. No I/O, no clock, no randomness, no floating point, no hash maps: every node runs this on
-//! the same log and must get the same state, to the bit. Time and ids come in with the command.
+//! It is pure: no I/O, clock, randomness, floating point or hash maps. Every node runs it on the same log and must get
+//! a bit-identical state. Times and ids arrive with the command.
 //!
-//! The way of a command: [`envelope::Envelope`] → [`Applier`] → (known request? permitted? the noun's
-//! rules on a [`Draft`]) → the next [`State`], an [`event::Event`] and an answer.
+//! A command's path: [`envelope::Envelope`] → [`Applier`] → check for a repeated request → authorization → the
+//! resource's handler on a [`Draft`] → the next [`State`], an [`event::Event`] and a response.
 
 // These resources make up the cluster, and say who may use it.
 pub mod cluster;

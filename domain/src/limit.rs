@@ -5,7 +5,7 @@
 pub const EVACUATION_PAUSE_MS: u64 = 30_000;
 /// Highest priority of an operation.
 pub const PRIORITY_MAX: u8 = 100;
-/// What one point of priority is worth in a queue, in milliseconds of waiting. An operation that has waited for five
+/// The waiting time that one point of priority is worth in a queue, milliseconds. An operation that has waited for five
 /// minutes goes before every new one.
 pub const PRIORITY_POINT_MS: u64 = 3_000;
 /// How long the next operation of a queue waits before a worker is added for it, milliseconds.
@@ -23,7 +23,7 @@ pub const ADDRESSES_MAX: usize = 16;
 /// Longest time a driver call may take, milliseconds. After that its outcome is unknown: it may have taken effect, or
 /// may do so later.
 pub const DRIVER_CALL_MS_MAX: u64 = 120_000;
-/// How long after a host has been taken up all its VMs are assumed to have been inspected, milliseconds.
+/// How long after a host's lease is granted all its VMs are assumed to have been inspected, milliseconds.
 pub const LOOK_OVER_MS: u64 = 30_000;
 /// Most locks held at one time.
 pub const LOCKS_MAX: usize = 100_000;
@@ -49,9 +49,9 @@ pub const VOLUMES_OF_VM_MAX: usize = 10;
 pub const SNAPSHOTS_MAX: usize = 200_000;
 /// Snapshots of one VM.
 pub const SNAPSHOTS_OF_VM_MAX: usize = 30;
-/// How long the disks are kept that a rollback has replaced, milliseconds.
+/// How long the disks replaced by a rollback are kept, milliseconds.
 pub const REPLACED_KEPT_MS: u64 = 86_400_000;
-/// Time until a snapshot is deleted again whose VM was busy, milliseconds.
+/// Delay before retrying the deletion of a snapshot whose VM was busy, milliseconds.
 pub const SNAPSHOT_RETRY_MS: u64 = 60_000;
 /// Most hosts in a cluster.
 pub const HOSTS_MAX: usize = 10_000;
@@ -63,27 +63,27 @@ pub const PROVIDERS_MAX: usize = 64;
 pub const REGIONS_MAX: usize = 64;
 /// Machine types of one region.
 pub const OFFERS_MAX: usize = 1_024;
-/// Bytes of a secret. Those of all providers fit into one command, in which they are sealed anew.
+/// Bytes of a secret. The secrets of all providers must fit into the one command that reseals them.
 pub const SECRET_BYTES_MAX: usize = 8 * 1024;
-/// Images that have a name of their own in one region of a provider.
+/// Images that are mapped to a provider's image in one region.
 pub const MAPPED_MAX: usize = 1_000;
-/// Bytes of what a provider calls an account, a region, a zone, a machine type or an image.
+/// Bytes of a provider's name for an account, a region, a zone, a machine type or an image.
 pub const PLACE_BYTES_MAX: usize = 255;
 /// The largest discount on a provider's list prices, percent.
 pub const PRICE_PERCENT_MIN: i32 = -99;
 /// The largest surcharge on a provider's list prices, percent.
 pub const PRICE_PERCENT_MAX: i32 = 900;
-/// The most that a US dollar may cost in the cluster's currency, millionths of it.
+/// Highest exchange rate for one US dollar, in millionths of the cluster's currency.
 pub const DOLLAR_MICROS_MAX: u64 = 1_000_000_000_000;
-/// The slowest upload of an image to a provider, on average, bytes per second. One that takes longer is given up.
+/// Lowest average speed of an image upload to a provider, bytes per second. A slower upload is abandoned.
 pub const UPLOAD_BYTES_PER_S_MIN: u64 = 256 * 1024;
-/// How long a machine type is not asked for after a provider was out of it, milliseconds. It doubles with each time in a row.
+/// Back-off for a machine type after a provider ran out of it, milliseconds. It doubles with each consecutive refusal.
 pub const CLOSED_MS_MIN: u64 = 600_000;
-/// The longest of these pauses, milliseconds.
+/// Longest back-off for a machine type, milliseconds.
 pub const CLOSED_MS_MAX: u64 = 6 * 3_600_000;
-/// The first pause if the account's quota or the zone's addresses were used up, milliseconds. It doubles too.
+/// First back-off if the account's quota or the zone's addresses were used up, milliseconds. It doubles too.
 pub const CLOSED_QUOTA_MS_MIN: u64 = 120_000;
-/// The longest of those pauses, milliseconds.
+/// Longest back-off for a quota or a zone, milliseconds.
 pub const CLOSED_QUOTA_MS_MAX: u64 = 900_000;
 /// Nodes that keep a copy of each image, besides those whose hosts use it.
 pub const IMAGE_COPIES: usize = 2;
@@ -109,18 +109,18 @@ pub const ALERT_WITHIN_MS_MAX: u64 = 7 * 86_400_000;
 pub const ALERT_KEPT_MS: u64 = 3_600_000;
 /// How long a resolved alert is kept while a receiver has not been notified of its end, milliseconds.
 pub const ALERT_UNTOLD_KEPT_MS: u64 = 7 * 86_400_000;
-/// Most alerts of one rule: a rule that matches every VM leaves room for others.
+/// Most alerts of one rule, so that a rule that matches every VM cannot crowd out the others.
 pub const ALERTS_OF_RULE_MAX: usize = 1_000;
-/// How long a node's report about itself counts, milliseconds of lease time.
+/// How long a node's report about itself is valid, milliseconds of lease time.
 pub const CONDITION_MS: u64 = 90_000;
 /// Bytes of an alert rule's summary, and of a silence's reason.
 pub const ALERT_SUMMARY_BYTES_MAX: usize = 500;
 /// Alerts in one notification.
 pub const NOTICE_ALERTS_MAX: usize = 100;
-/// Pause after a notification that failed for good, milliseconds.
+/// Delay before a new notification after one has failed permanently, milliseconds.
 pub const NOTICE_PAUSE_MS: u64 = 300_000;
-/// Most that the wall time of an entry may differ from the clocks of most nodes, milliseconds. Their reports are
-/// advanced by lease time, which stands still while there is no leader.
+/// Largest difference between an entry's wall time and the clocks of most nodes, milliseconds. Their reported clocks
+/// are advanced by lease time, which stops while there is no leader.
 pub const CLOCK_SKEW_MS_MAX: u64 = 60_000;
 /// Steps in which clock differences are reported, milliseconds.
 pub const CLOCK_SKEW_STEP_MS: i64 = 250;
@@ -139,23 +139,23 @@ pub const PROJECTS_MAX: usize = 1_000;
 pub const PROJECT_SHARE_PERCENT: usize = 10;
 /// Most credentials in a cluster, including revoked ones until they are deleted.
 pub const CREDENTIALS_MAX: usize = 10_000;
-/// Sessions of one credential. The one that was unused for longest ends when there is another.
+/// Sessions of one credential. A new one beyond this ends the least recently used.
 pub const SESSIONS_OF_CREDENTIAL_MAX: usize = 100;
-/// How long a session goes on without a request, milliseconds.
+/// How long a session lasts without a request, milliseconds.
 pub const SESSION_IDLE_MS: u64 = 12 * 3_600_000;
-/// Time between two notes that a session is used, milliseconds: it may end that much earlier.
+/// Interval at which a session's use is recorded, milliseconds. A session may expire that much too early.
 pub const SESSION_STEP_MS: u64 = 3_600_000;
 /// How long a code for signing in is valid, milliseconds.
 pub const SESSION_CODE_MS: u64 = 120_000;
-/// Most issuers with which people sign in.
+/// Most issuers in a cluster.
 pub const ISSUERS_MAX: usize = 16;
-/// Most members, people and groups of issuers with a role.
+/// Most members: users and groups that have a role.
 pub const MEMBERS_MAX: usize = 10_000;
-/// How long people are signed in, milliseconds.
+/// How long a login is valid, milliseconds.
 pub const LOGIN_MS: u64 = 8 * 3_600_000;
-/// How long it is remembered that somebody has signed in, after that has ended, milliseconds.
+/// How long a login is kept after it has ended, milliseconds.
 pub const LOGIN_KEPT_MS: u64 = 24 * 3_600_000;
-/// Sign-ins of one person that are remembered.
+/// Logins of one user, including ended ones that are still kept.
 pub const LOGINS_OF_PERSON_MAX: usize = 100;
 /// How long emergency access lasts, milliseconds.
 pub const EMERGENCY_MS: u64 = 3_600_000;
@@ -178,7 +178,7 @@ pub const MEMORY_MIB_MIN: u32 = 16;
 pub const DISK_MIB_MAX: u32 = 64 * 1024 * 1024;
 /// Disks of one VM besides the one from its image.
 pub const DISKS_MAX: usize = 16;
-/// Network cards of one VM.
+/// NICs of one VM.
 pub const NICS_MAX: usize = 16;
 /// Labels of one object.
 pub const LABELS_MAX: usize = 64;
@@ -192,7 +192,7 @@ pub const NETWORK_CONFIG_BYTES_MAX: usize = 16 * 1024;
 pub const CPU_BYTES_MAX: usize = 64;
 /// Bytes that can be appended to a guest's kernel command line.
 pub const CMDLINE_BYTES_MAX: usize = 1024;
-/// Problems that one refusal lists. They travel in headers, whose size is limited too.
+/// Problems that one error lists. They are sent in headers, whose size is limited too.
 pub const VIOLATIONS_MAX: usize = 16;
 /// Bytes of a problem's field, and of its description: they may quote the request.
 pub const VIOLATION_BYTES_MAX: usize = 256;
@@ -215,10 +215,10 @@ pub const UPLOADS_MAX: u32 = 8;
 pub const CHANGE_STREAMS_MAX: u32 = 64;
 /// Watches that are open at one node at a time.
 pub const WATCHES_MAX: u32 = 10_000;
-/// Of these, and of the requests each second, the credentials of one project get one part in so many.
+/// The credentials of one project may use 1/N of a node's uploads, streams, watches and requests per second.
 pub const NODE_SHARES: u32 = 4;
 
-/// Requests that are remembered, so that a retry has one effect.
+/// Requests that are remembered, so that a retry is not executed twice.
 pub const REQUESTS_MAX: usize = 262_144;
 /// How long a request is remembered, milliseconds of lease time.
 pub const REQUEST_WINDOW_MS: u64 = 10 * 60 * 1000;

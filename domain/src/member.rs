@@ -1,5 +1,5 @@
-//! A member: a person or a group of an issuer, with a role in the cluster or in one project. Whoever signs in gets the role
-//! of a member.
+//! Members: users and groups of an issuer that have a role in the cluster or in one project. A user who signs in gets
+//! the role of a matching member.
 
 use serde::{Deserialize, Serialize};
 
@@ -17,18 +17,19 @@ use crate::{
     table::{Resource, RowId},
 };
 
-/// Who is meant, in the words of the issuer.
+/// A user or group, as the issuer identifies it.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Who {
-    /// One person, by the subject of their tokens. Names and addresses may come to be somebody else's.
+    /// One user, by the subject of their tokens. Names and email addresses are not used, because they can be
+    /// reassigned.
     User(String),
-    /// Everybody in a group.
+    /// All users in a group.
     Group(String),
 }
 
 impl Who {
-    /// What the issuer calls them.
+    /// The subject or the group's name.
     #[must_use]
     pub fn as_str(&self) -> &str {
         match self {
@@ -37,33 +38,33 @@ impl Who {
     }
 }
 
-/// What a member is known by: where they have the role, the issuer, and who they are there.
+/// Identifies a member: the scope of the role, the issuer, and the user or group.
 pub type MemberKey = (Scope, Name, Who);
 
-/// A member.
+/// A role binding for a user or group.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Member {
     /// See [`MemberKey`].
     pub key: MemberKey,
-    /// What they may do.
+    /// The role in the key's scope.
     pub role: Role,
     /// The entry that changed it last.
     pub revision: Revision,
 }
 
-/// What may be asked of members. All of it is known since protocol 5.
+/// A command for members. Since protocol 5.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub enum MemberCommand {
-    /// Give them this role there, in place of the one that they have.
+    /// Creates a member, or replaces its role.
     Set {
         /// The member.
         member: MemberKey,
         /// See [`Member::role`].
         role: Role,
     },
-    /// Take it from them.
+    /// Removes a member.
     Remove {
         /// The member.
         member: MemberKey,
@@ -82,7 +83,7 @@ impl RowId for MemberKey {
 impl Resource for Member {
     type Key = MemberKey;
     const KIND: &'static str = "member";
-    // It goes with it.
+    // Members are deleted with their project.
     const KEEPS_PROJECT: bool = false;
 
     fn key(&self) -> MemberKey {
@@ -159,7 +160,7 @@ fn of_project<'a>(state: &'a State, project: &Name) -> impl Iterator<Item = &'a 
     state.members.keys().filter(move |(scope, ..)| scope.project() == Some(project))
 }
 
-/// Refuses while the project has members.
+/// Fails if the project has members.
 pub(crate) fn none_for(draft: &Draft, project: &Name) -> Result<(), Rejected> {
     let count = of_project(draft.state(), project).count();
     if count == 0 {
@@ -169,13 +170,13 @@ pub(crate) fn none_for(draft: &Draft, project: &Name) -> Result<(), Rejected> {
     Err(Rejected::new(Reason::ProjectInUse, message))
 }
 
-/// Removes the members of a project that goes.
+/// Removes the members of a deleted project.
 pub(crate) fn forget_project(draft: &mut Draft, project: &Name) {
     let keys: Vec<MemberKey> = of_project(draft.state(), project).cloned().collect();
     keys.into_iter().for_each(|key| draft.delete::<Member>(key));
 }
 
-/// Removes the members whose issuer goes.
+/// Removes the members of a deleted issuer.
 pub(crate) fn forget_issuer(draft: &mut Draft, issuer: &Name) {
     let keys = draft.state().members.keys().filter(|(_, of, _)| of == issuer);
     let keys: Vec<MemberKey> = keys.cloned().collect();

@@ -1,13 +1,15 @@
-//! How a migration goes on: the step that its two instances let it take, and the one entry that makes the target the
-//! VM's instance.
+//! Advances migrations according to the state of their two instances, and performs the switch: the single entry that
+//! makes the target the VM's active instance.
 //!
-//! The law: a target goes on only after the switch is in the log, the switch comes only after
-//! evidence that the source has ended, and a source that stands still goes on only after the target
-//! is given up for good. Whatever tears the hosts apart, one of them has the VM's guest and the log says
-//! which.
+//! Invariants:
+//! - The target resumes only after the switch is in the log.
+//! - The switch requires evidence that the source has ended.
+//! - A paused source resumes only after the target has been abandoned permanently.
 //!
-//! These rules belong to the step at the end of an entry, see [`follow`](crate::follow): they write the rows of the VM,
-//! its instances and its operation together. What hosts report of the instances is noted by `instance/pair.rs`.
+//! So whatever partitions the hosts, one of them has the VM's guest, and the log says which.
+//!
+//! This code runs after the command's handler (see [`follow`](crate::follow)), because it writes the rows of the VM,
+//! its instances and its operation together. `instance/pair.rs` records the hosts' reports about the instances.
 
 mod undo;
 mod way_back;
@@ -25,10 +27,10 @@ use crate::{
     vm::{self, Desired, Vm},
 };
 
-/// Why a guest is not sent whose VM has changed since that was asked for.
+/// The message for a migration that is cancelled because the VM's state has changed since the request.
 const CHANGED: &str = "the guest has ended, or is about to";
 
-/// A migration that waited has its target, and its turn.
+/// Begins a queued migration that has got its target and a worker.
 pub(crate) fn prepare(draft: &mut Draft, id: VmId) {
     let state = draft.state();
     let Some((waits, migration)) = state.migration_of(id) else { return };
@@ -43,7 +45,7 @@ pub(crate) fn prepare(draft: &mut Draft, id: VmId) {
     draft.put(next.at(StepName::Prepare, draft.wall_ms()));
 }
 
-/// Why one that waits finds no target.
+/// Records why a queued migration has no target.
 pub(crate) fn no_target(draft: &mut Draft, vm: VmId, why: &str) {
     let Some((operation, _)) = draft.state().migration_of(vm) else { return };
     let message = limit::clip(why);
@@ -53,7 +55,7 @@ pub(crate) fn no_target(draft: &mut Draft, vm: VmId, why: &str) {
     }
 }
 
-/// How far the copying is, and whether the guest has left with an agent that answered.
+/// Records the copy's progress, and whether the guest's agent responded before the guest left.
 pub(crate) fn copied(draft: &mut Draft, vm: VmId, progress: Option<Progress>, agent: bool) {
     change(draft, vm, |migration| {
         migration.progress = progress.or(migration.progress);
@@ -61,7 +63,7 @@ pub(crate) fn copied(draft: &mut Draft, vm: VmId, progress: Option<Progress>, ag
     });
 }
 
-/// The guest shows that it works where it has come, or has shown nothing for as long as it was given.
+/// Handles the result of validating the guest on the target.
 pub(crate) fn shown(draft: &mut Draft, vm: VmId, life: Life) {
     match life {
         Life::Seen => {
@@ -72,7 +74,7 @@ pub(crate) fn shown(draft: &mut Draft, vm: VmId, life: Life) {
     }
 }
 
-/// Moves a migration on as far as its instances let it.
+/// Advances a migration as far as the state of its instances allows.
 pub(crate) fn settle(draft: &mut Draft, id: VmId) {
     let state = draft.state();
     let Some(vm) = state.vms.get(&id).cloned() else { return };
@@ -83,7 +85,7 @@ pub(crate) fn settle(draft: &mut Draft, id: VmId) {
     let spare = state.spare_of(id).cloned();
     let unwinding = operation.status == Status::Unwinding;
     match step {
-        // Somebody has moved it home by hand since it could not be taken back.
+        // Migrating back had failed, and a user has since moved the VM back by hand.
         Step::Reserve if home == Some(active.host) => {
             operation::end(draft, operation.id, Status::Done, String::new());
         }
@@ -123,13 +125,13 @@ pub(crate) fn settle(draft: &mut Draft, id: VmId) {
             let why = active.failure.clone().unwrap_or_default();
             operation::end(draft, operation.id, Status::Stuck, why);
         }
-        // A guest that has ended since, and is to rest, has nothing to show.
+        // A guest that should no longer be running cannot be validated.
         Step::Validate if vm.desired != Desired::Running => {
             advance(draft, id, Step::Retire);
             settle(draft, id);
         }
         Step::Validate => {}
-        // What brought the disks is still to be ended.
+        // The helper guest that carried a stopped VM's disks has yet to be killed.
         Step::Retire if active.phase == Phase::Arrived => {}
         Step::Retire => {
             if let Some(message) = cleared(draft, spare.as_deref(), &operation.message) {
@@ -142,8 +144,8 @@ pub(crate) fn settle(draft: &mut Draft, id: VmId) {
     }
 }
 
-/// What to say when nothing is left to be removed, or what is left is on a host that is lost: it is
-/// removed when that is back, and nobody waits for it.
+/// Returns the operation's final message, or `None` while the other instance still has to be removed. An instance on a
+/// lost host is not waited for: it is removed when the host returns.
 fn cleared(draft: &Draft, spare: Option<&Instance>, message: &str) -> Option<String> {
     let Some(spare) = spare else { return Some(message.to_owned()) };
     if !is_lost(draft, spare.host) {
@@ -155,7 +157,7 @@ fn cleared(draft: &Draft, spare: Option<&Instance>, message: &str) -> Option<Str
     Some(if message.is_empty() { left } else { format!("{message}; {left}") })
 }
 
-/// The guest has left the source: it is at the target, or nowhere.
+/// Handles a source whose guest has left: the guest is now on the target, or nowhere.
 fn settle_yielded(draft: &mut Draft, source: &Instance) {
     let Some(target) = incoming(draft, source.vm) else {
         return undo::crashed(draft, source, Ended::Crashed);
@@ -163,7 +165,7 @@ fn settle_yielded(draft: &mut Draft, source: &Instance) {
     match target.phase {
         Phase::Arrived if !is_lost(draft, target.host) => switch(draft, source, &target),
         Phase::Failed => undo::crashed(draft, source, Ended::Crashed),
-        // It has not been looked at since, or its host has not been heard of.
+        // The target has not been observed since the source ended, or its host is lost.
         Phase::Arrived
         | Phase::Reserved
         | Phase::Ready
@@ -176,9 +178,9 @@ fn settle_yielded(draft: &mut Draft, source: &Instance) {
 
 fn settle_unwinding(draft: &mut Draft, operation: &Operation, active: &Instance) {
     match (incoming(draft, active.vm), active.phase) {
-        // It was too late to turn back: nothing is lost by going on.
+        // It is too late to roll back, and completing the migration loses nothing.
         (Some(_), Phase::Yielded) => settle_yielded(draft, active),
-        // Until the source is seen to stand by itself, with nothing on its way.
+        // Wait until the source reports that it has aborted, with no send in flight.
         (Some(_), _) => {}
         (None, _) => {
             let spare = draft.state().spare_of(active.vm).cloned();
@@ -189,7 +191,7 @@ fn settle_unwinding(draft: &mut Draft, operation: &Operation, active: &Instance)
     }
 }
 
-/// The point of no return: from this entry on the target is the VM's instance.
+/// The point of no return: from this entry on, the target is the VM's active instance.
 fn switch(draft: &mut Draft, source: &Instance, target: &Instance) {
     let Some(vm) = draft.state().vms.get(&source.vm).cloned() else { return };
     let fence = draft.revision();
@@ -214,14 +216,14 @@ fn switch(draft: &mut Draft, source: &Instance, target: &Instance) {
         let (before, deadline_ms) = (migration.home, operation.deadline_ms);
         let parent = operation.parent.and_then(|parent| draft.state().operations.get(&parent));
         let drained = parent.is_some_and(|parent| parent.kind == Kind::Drain);
-        // Who goes from one drained host to the next still comes from the first.
+        // A VM that is drained from one host after another keeps the first as its home.
         let home = drained.then(|| vm.home.unwrap_or(source.host));
         let home = if is_back { before } else { home.filter(|home| *home != target.host) };
         let operation = operation.clone();
         draft.put(Vm { home, ..Vm::clone(&vm) });
-        // An unwinding that came too late is none.
+        // Discard a rollback that came too late.
         let (status, message) = (Status::Running, String::new());
-        // What the copying took of its time is not held against the guest.
+        // Extend the deadline, so that a slow copy does not shorten the time for validation.
         let state = draft.state();
         let deadline_ms = deadline_ms.max(state.now_ms + state.setting(Key::OperationDeadlineMs));
         draft.put(Operation { status, message, deadline_ms, ..Operation::clone(&operation) });
@@ -237,7 +239,7 @@ fn is_lost(draft: &Draft, host: HostId) -> bool {
     draft.state().hosts.get(&host).is_none_or(|host| !host.knows_its_guests())
 }
 
-/// Says how a migration stands.
+/// Sets the message of a migration's operation.
 fn tell(draft: &mut Draft, vm: VmId, message: &str) {
     let Some((operation, _)) = draft.state().migration_of(vm) else { return };
     if operation.message != message {
@@ -262,7 +264,7 @@ fn change(draft: &mut Draft, vm: VmId, how: impl FnOnce(&mut Migration)) {
     draft.put(Operation { migration: Some(Box::new(migration)), ..operation });
 }
 
-/// When a migration that begins now must have ended, lease time, milliseconds.
+/// The deadline of a migration that begins now: lease time, milliseconds.
 fn deadline_ms(draft: &Draft, vm: &Vm, terms: &Terms) -> u64 {
     let state = draft.state();
     let booked = vm.needs();

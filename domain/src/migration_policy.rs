@@ -1,7 +1,7 @@
-//! Migration policies: how the guests of a project, or those with certain labels, are migrated.
+//! Migration policies: the parameters for migrating the VMs of a project, or VMs with certain labels.
 //!
-//! The most particular policy that applies to a VM counts, as a whole: the one with the most labels, one
-//! with a project before one without, and of equals the first by name. Where none applies the defaults do.
+//! Only the most specific matching policy applies; policies are not merged. The one with the most labels wins, then one
+//! with a project, then the first by name. If none matches, the defaults apply.
 
 use std::cmp::Reverse;
 
@@ -20,27 +20,27 @@ use crate::{
     vm::{Selector, Vm},
 };
 
-/// A migration policy.
+/// Migration parameters for the VMs that match a project and labels.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct MigrationPolicy {
-    /// Its name and identity.
+    /// Unique in the cluster; also the policy's key.
     pub name: Name,
-    /// The project whose VMs it applies to; none for those of all.
+    /// Matches the VMs of this project. `None`: all projects.
     pub project: Option<Name>,
-    /// The labels that a VM has, all of them, to which it applies.
+    /// Matches the VMs that have all these labels.
     pub labels: Labels,
-    /// How they are migrated.
+    /// The parameters of their migrations.
     pub terms: Terms,
     /// The entry that changed it last.
     pub revision: Revision,
 }
 
-/// What may be asked of migration policies.
+/// A command for migration policies.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub enum MigrationPolicyCommand {
-    /// Make one, or have one be like this. It counts for migrations that are asked for from then on.
+    /// Creates or replaces a policy. It applies to migrations that are requested afterwards.
     Set {
         /// Its name.
         name: Name,
@@ -51,7 +51,7 @@ pub enum MigrationPolicyCommand {
         /// See [`MigrationPolicy::terms`].
         terms: Terms,
     },
-    /// Remove one.
+    /// Deletes a policy.
     Delete {
         /// Its name.
         name: Name,
@@ -85,14 +85,14 @@ impl MigrationPolicy {
         Selector { project: self.project.as_ref(), labels: &self.labels }.selects(vm)
     }
 
-    /// The greatest of those that apply is the one that counts.
+    /// The matching policy with the highest rank applies.
     fn rank(&self) -> (usize, bool, Reverse<&Name>) {
         (self.labels.len(), self.project.is_some(), Reverse(&self.name))
     }
 }
 
 impl State {
-    /// The policy that counts for the VM's migrations, if there is one.
+    /// Returns the policy that applies to the VM's migrations, if any.
     #[must_use]
     pub fn migration_policy_of(&self, vm: &Vm) -> Option<&MigrationPolicy> {
         let apply = self.migration_policies.values().filter(|policy| policy.applies_to(vm));

@@ -1,4 +1,4 @@
-//! Amounts and lengths.
+//! Checks the sizes, counts and text lengths of a spec, and options that exclude each other.
 
 use crate::{
     Feature, State, limit,
@@ -91,7 +91,7 @@ pub(super) fn check_texts(state: &State, spec: &VmSpec, violations: &mut Vec<Vio
     }
 }
 
-/// What has to be on a machine of our own cannot be rented.
+/// Checks `spec.rent`. A rented VM cannot use features that only the cluster's own hosts have.
 fn check_rent(spec: &VmSpec, violations: &mut Vec<Violation>) {
     let Some(rent) = &spec.rent else { return };
     if rent.price_max_micros_per_hour == 0 {

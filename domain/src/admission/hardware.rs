@@ -1,11 +1,12 @@
-//! What of a machine goes together.
+//! Checks that the virtual hardware options of a spec are compatible.
 
 use crate::{
     rejected::Violation,
     vm::{DiskBus, Failover, VmSpec},
 };
 
-/// Disks beside the image's own that a VM may have on SATA, whose controller has six ports. One is the seed's.
+/// Maximum number of additional disks on SATA. The controller has six ports; the root disk and the cloud-init seed take
+/// two.
 const SATA_DISKS_MAX: usize = 4;
 
 pub(super) fn check(spec: &VmSpec, violations: &mut Vec<Violation>) {

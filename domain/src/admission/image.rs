@@ -27,7 +27,7 @@ pub(super) fn check(image: &Image, spec: &VmSpec, violations: &mut Vec<Violation
     }
 }
 
-/// A disk that is smaller than the one of its image is that one with its end cut off.
+/// Refuses a root disk that is smaller than the image's disk, because it would be truncated.
 pub(super) fn check_size(image: &Image, spec: &VmSpec, violations: &mut Vec<Violation>) {
     if spec.root_disk_mib > 0 && spec.root_disk_mib < image.disk_mib {
         let message = format!(

@@ -1,4 +1,4 @@
-//! What a spec names must be there, and its author must be allowed to use it.
+//! Checks that the objects a spec refers to exist, and that the caller may use them.
 
 use crate::{
     State,
@@ -8,8 +8,8 @@ use crate::{
     vm::{Reference, VmSpec},
 };
 
-/// Appends what is wrong with what `spec` names and `old` did not. What an author may not know of is refused alike
-/// whether it is there or not.
+/// Returns the violations among the references that `spec` has and `old` did not. An object that the caller may not see
+/// gets the same error whether or not it exists.
 pub(super) fn check(
     state: &State,
     project: &Name,
@@ -47,7 +47,7 @@ pub(super) fn check(
             (Reference::Host(name), None) if state.host_named(name).is_none() => {
                 format!("there is no host {name}")
             }
-            // What is rented is paid for by the project, whoever asks for it.
+            // The project pays for rented machines, so this applies to every caller, including admins.
             (Reference::Provider(name), _) if !may_rent_from(state, project, name) => {
                 format!(
                     "provider {name} is not offered to project {project}; ask an admin of the cluster"
@@ -71,7 +71,8 @@ pub(super) fn check(
     wrong.collect()
 }
 
-/// Whether a spot machine is wanted of a provider that has none, as far as its prices were read.
+/// Whether the spec wants a spot machine from a provider that has none. False until the provider's prices have been
+/// read.
 fn lacks_spot(state: &State, provider: &Name, spec: &VmSpec) -> bool {
     let wants = spec.rent.as_ref().is_some_and(|rent| rent.spot);
     let Some(provider) = state.provider_named(provider).filter(|_| wants) else { return false };

@@ -1,4 +1,4 @@
-//! What may be asked of alerts, their rules and silences.
+//! Commands for alerts, alert rules and silences.
 
 use std::collections::BTreeSet;
 
@@ -14,48 +14,48 @@ use crate::{
     resource::{Facts, ResourceCommand},
 };
 
-/// What may be asked of alerts, their rules and silences.
+/// A command for alerts, alert rules or silences.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub enum AlertCommand {
-    /// Make a rule, or have one be like this. Its revision is not read.
+    /// Creates or replaces a rule. Its `revision` is ignored.
     SetRule(Box<Rule>),
-    /// Remove a rule; its alerts end.
+    /// Deletes a rule and resolves its alerts.
     DeleteRule {
-        /// Its name.
+        /// The rule's name.
         rule: Name,
     },
-    /// Say that one knows of an alert.
+    /// Records that the caller has seen an alert.
     Acknowledge {
-        /// Which.
+        /// The alert's rule and subject.
         alert: AlertKey,
     },
-    /// Tell nobody of certain alerts for a while. Its author and revision are not read.
+    /// Creates or replaces a silence. Its `author` and `revision` are ignored.
     SetSilence(Box<Silence>),
-    /// End a silence.
+    /// Ends a silence.
     DeleteSilence {
-        /// Its name.
+        /// The silence's name.
         silence: Name,
     },
-    /// Have people told of what changed. Only nodes ask for it.
+    /// Opens an operation that notifies receivers of changed alerts. Only nodes propose it.
     Notify {
         /// The operation's id.
         operation: OperationId,
-        /// Of which alerts.
+        /// The alerts to send.
         alerts: Vec<AlertKey>,
     },
-    /// What came of telling them. Only nodes tell.
+    /// Reports the result of a notification. Only nodes propose it.
     Notified {
-        /// The operation.
+        /// The `notify` operation.
         operation: OperationId,
-        /// Who was told; or why somebody was not.
+        /// The receivers that were notified, or why one was not.
         answer: Result<String, String>,
-        /// What each alert was when they were told.
+        /// The state of each alert at the time it was sent.
         told: Vec<(AlertKey, AlertState)>,
     },
-    /// How many voters are silent, and how many more may be lost. Only the leading node tells.
+    /// Reports the number of unreachable voters and the failure tolerance. Only the leader proposes it.
     Voters {
-        /// Those that are not heard of.
+        /// The number of unreachable voters.
         silent: u32,
         /// See the signal [`Signal::LosableVoters`](super::Signal::LosableVoters).
         losable: u32,

@@ -1,4 +1,4 @@
-//! The rules of alerts.
+//! Handlers of the alert commands.
 
 use super::{Alert, AlertCommand, AlertKey, AlertState, Voters, notice, rule, silence};
 use crate::{
@@ -7,7 +7,6 @@ use crate::{
     table::Resource,
 };
 
-/// Decides about alerts.
 pub(super) fn decide(draft: &mut Draft, command: AlertCommand) -> Result<(), Rejected> {
     match command {
         AlertCommand::SetRule(rule) => rule::set(draft, *rule),

@@ -7,13 +7,12 @@ use serde::{Deserialize, Serialize};
 use super::{Alert, AlertKey, AlertState, Rule, Silence, Subject, Test, Told, signal};
 use crate::{Draft, Feature, Revision, State, limit, name::Name};
 
-/// What something that may rise was, oldest first: lease time in milliseconds, and how much.
+/// Recent samples of a signal, oldest first: lease time in milliseconds, and value.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Trend(Vec<(u64, i64)>);
 
 impl Trend {
-    /// The same with the newest value, as far back as `within_ms` reaches: at most so many values that each tells
-    /// of a twelfth of it.
+    /// Drops samples older than `within_ms` and adds `value`. Samples are at least a twelfth of `within_ms` apart.
     fn with(mut self, now_ms: u64, value: i64, within_ms: u64) -> Trend {
         const PARTS: u64 = 12;
         self.0.retain(|(at_ms, _)| at_ms + within_ms >= now_ms);
@@ -23,14 +22,14 @@ impl Trend {
         self
     }
 
-    /// By how much it has grown from its least to `value`.
+    /// Returns `value` minus the lowest sample.
     fn rise(&self, value: i64) -> i64 {
         let least = self.0.iter().map(|(_, value)| *value).min();
         least.map_or(0, |least| value.saturating_sub(least))
     }
 }
 
-/// Evaluates all rules, if it is time to.
+/// Evaluates all rules, if an evaluation is due.
 pub(crate) fn evaluate(draft: &mut Draft) {
     let now_ms = draft.state().now_ms;
     if now_ms < draft.state().alerts_look_ms {
@@ -75,7 +74,8 @@ fn apply(draft: &mut Draft, rule: &Rule) {
     }
 }
 
-/// Forgets alerts that are over, and known to be, if new ones would find no room. The answer is how many there are.
+/// Deletes the rule's resolved alerts that need no notification, if new alerts would exceed its limit. Returns the
+/// number of alerts that the rule has afterwards.
 fn make_room(draft: &mut Draft, rule: &Rule, holds: &BTreeMap<Subject, Option<i64>>) -> usize {
     let state = draft.state();
     let count = state.alerts_of(&rule.name).count();
@@ -117,7 +117,8 @@ fn is_so(
     }
 }
 
-/// The rule's test holds for a subject. The rule has so many alerts; the answer is whether it has one more.
+/// Creates or advances the alert of a subject that meets the rule's condition. `count` is the rule's number of alerts.
+/// Returns whether an alert was created.
 fn hold(draft: &mut Draft, rule: &Rule, of: Subject, value: Option<i64>, count: usize) -> bool {
     let (now_ms, wall_ms) = (draft.state().now_ms, draft.wall_ms());
     let known = draft.state().alerts.get(&(rule.name.clone(), of)).map(|it| Alert::clone(it));
@@ -126,7 +127,7 @@ fn hold(draft: &mut Draft, rule: &Rule, of: Subject, value: Option<i64>, count: 
         count >= limit::ALERTS_OF_RULE_MAX || draft.state().alerts.len() >= limit::ALERTS_MAX;
     let alert = match known {
         Some(alert) if alert.state != AlertState::Resolved => alert,
-        // It is so again.
+        // The condition holds again.
         Some(alert) => Alert {
             state: AlertState::Pending,
             since_ms: now_ms,
@@ -177,7 +178,7 @@ fn hold(draft: &mut Draft, rule: &Rule, of: Subject, value: Option<i64>, count: 
     is_new
 }
 
-/// It is so no more. What nobody can have heard of is forgotten at once.
+/// Resolves an alert. A pending alert that no receiver can know of is deleted instead.
 pub(super) fn end(draft: &mut Draft, alert: Alert) {
     let unheard = alert.told == Told::Nothing && alert.notice.is_none();
     if alert.state == AlertState::Pending && unheard {
@@ -187,8 +188,8 @@ pub(super) fn end(draft: &mut Draft, alert: Alert) {
     draft.put(Alert { state: AlertState::Resolved, since_ms, resolved_wall_ms, ..alert });
 }
 
-/// A project is gone. Its alerts end by themselves, and are the cluster's until then: another project that gets the name
-/// has nothing to do with them.
+/// Moves the alerts of a deleted project to the cluster until they resolve, so that a new project with the same name
+/// does not see them.
 pub(crate) fn forget_project(draft: &mut Draft, project: &Name) {
     if !draft.state().has(Feature::Tenants) {
         return;
@@ -200,7 +201,7 @@ pub(crate) fn forget_project(draft: &mut Draft, project: &Name) {
     }
 }
 
-/// Forgets what nobody has a use for any more.
+/// Deletes old resolved alerts and expired silences.
 fn sweep(draft: &mut Draft) {
     let (state, wall_ms) = (draft.state(), draft.wall_ms());
     let over = state.alerts.iter().filter(|(_, alert)| alert.is_over(state.now_ms));
@@ -220,7 +221,7 @@ mod tests {
     };
 
     #[test]
-    fn alerts_that_are_over_make_room_for_new_ones() {
+    fn resolved_alerts_are_evicted_for_new_ones() {
         const MOST: u64 = limit::ALERTS_OF_RULE_MAX as u64;
         let rule = Rule {
             name: Name::default_project(),
@@ -251,7 +252,7 @@ mod tests {
             untold_until_ms: 0,
             revision: Revision::ZERO,
         };
-        // The end of the first is still to be told, and the second holds again.
+        // Alert 1 stays because its resolution has not been sent yet, and alert 2 because its condition holds again.
         for (protocol_version, new, left) in [
             (5, MOST + 1, 2),
             (5, 2, limit::ALERTS_OF_RULE_MAX),

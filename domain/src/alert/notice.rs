@@ -1,4 +1,4 @@
-//! Telling people of alerts: an operation of the kind `notify`.
+//! Notifications about alerts. Each is an operation of the kind `notify`.
 
 use super::{Alert, AlertKey, AlertState, Told};
 use crate::{
@@ -11,17 +11,17 @@ use crate::{
     rejected::{Reason, Rejected},
 };
 
-/// What an operation is to tell.
+/// The alerts that one operation has to send.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Notice {
-    /// The operation.
+    /// The running `notify` operation.
     pub operation: OperationId,
-    /// The alerts, as they are now.
+    /// The alerts, in their current state.
     pub alerts: Vec<Alert>,
 }
 
 impl State {
-    /// What is to be told now.
+    /// Returns the notifications to send now.
     pub fn notices(&self) -> impl Iterator<Item = Notice> {
         let running = self.unfinished_operations();
         let running = running.filter(|it| it.kind == Kind::Notify && it.status == Status::Running);
@@ -31,7 +31,7 @@ impl State {
         })
     }
 
-    /// Alerts that people do not know of yet, the worst first; at most [`limit::NOTICE_ALERTS_MAX`].
+    /// Returns the alerts that are due for a notification, most severe first; at most [`limit::NOTICE_ALERTS_MAX`].
     #[must_use]
     pub fn news(&self, wall_ms: u64) -> Vec<AlertKey> {
         let news = self.alerts.iter().filter(|(_, alert)| alert.is_news(self, wall_ms));
@@ -64,7 +64,7 @@ pub(super) fn begin(
     Ok(())
 }
 
-/// Notes what came of telling people.
+/// Records the result of a notification.
 pub(super) fn note(
     draft: &mut Draft,
     id: OperationId,
@@ -87,7 +87,7 @@ pub(super) fn note(
             (AlertState::Firing, true) => Told::Firing,
             (AlertState::Firing, false) => alert.told.max(Told::Perhaps),
             (AlertState::Resolved, true) => Told::Nothing,
-            // Some may know that it is over.
+            // Some receivers may have been notified of the resolution.
             (AlertState::Resolved, false) => alert.told.min(Told::Perhaps),
             (AlertState::Pending, _) => alert.told,
         };
@@ -104,11 +104,12 @@ fn held_by(state: &State, notice: OperationId) -> Vec<Alert> {
     alerts.map(|alert| Alert::clone(alert)).collect()
 }
 
-/// The operation that was to tell of alerts has ended. What changed meanwhile is told by the next.
+/// Releases the alerts of a `notify` operation that has ended. The next operation sends any that changed in the
+/// meantime.
 pub(crate) fn ended(draft: &mut Draft, id: OperationId, status: Status) {
     let (done, now_ms) = (status == Status::Done, draft.state().now_ms);
     for alert in held_by(draft.state(), id) {
-        // Of one that did not get done nobody knows how far it came.
+        // If the operation did not succeed, it is unknown which receivers it reached.
         let told = if done { alert.told } else { Told::Perhaps };
         let untold_until_ms = if done { 0 } else { now_ms + limit::NOTICE_PAUSE_MS };
         draft.put(Alert { told, notice: None, untold_until_ms, ..alert });

@@ -1,4 +1,4 @@
-//! Rules: what must not be so.
+//! Alert rules: the conditions that raise alerts.
 
 use std::collections::BTreeMap;
 
@@ -15,62 +15,62 @@ use crate::{
     variants::variants,
 };
 
-/// A rule.
+/// An alert rule: a condition on a signal.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Rule {
-    /// Its name and identity.
+    /// Unique in the cluster; also the rule's key.
     pub name: Name,
-    /// What it looks at.
+    /// The signal that the rule evaluates.
     pub signal: Signal,
-    /// What must not be so.
+    /// The condition that raises an alert.
     pub test: Test,
-    /// For how long it must be so before anybody is told, milliseconds of lease time.
+    /// How long the condition must hold before the alert fires, milliseconds of lease time.
     pub for_ms: u64,
-    /// The project of the VMs that it looks at; none for those of all.
+    /// Selects the VMs of this project. `None`: all projects.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub project: Option<Name>,
-    /// The labels, all of them, of the VMs or hosts that it looks at.
+    /// Selects the VMs or hosts that have all these labels.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub labels: Labels,
-    /// How bad it is.
+    /// The severity of its alerts.
     pub severity: Severity,
-    /// What people are told, in a sentence.
+    /// One sentence for notifications.
     pub summary: String,
     /// The entry that changed it last.
     pub revision: Revision,
 }
 
-/// What must not be so.
+/// A condition on the value of a signal.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Test {
-    /// It is more than this.
+    /// The value is greater than this.
     Above(i64),
-    /// It is less than this.
+    /// The value is less than this.
     Below(i64),
-    /// There is nothing of the kind that the rule looks at.
+    /// The signal has no value: no subject matches the rule.
     Absent,
-    /// It grew by at least so much within a time.
+    /// The value rose by at least `by` within `within_ms`.
     Rises {
-        /// By how much.
+        /// The minimum rise, in the signal's unit.
         by: i64,
-        /// Within which time, milliseconds of lease time.
+        /// The window, milliseconds of lease time.
         within_ms: u64,
     },
 }
 
-/// How bad something is.
+/// The urgency of an alert.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[derive(strum::IntoStaticStr, strum::VariantArray)]
 #[strum(serialize_all = "snake_case")]
 pub enum Severity {
-    /// Good to know.
+    /// No action is needed.
     Info,
-    /// Soon somebody must do something.
+    /// An admin must act soon.
     Warning,
-    /// Somebody must do something now.
+    /// An admin must act now.
     Critical,
 }
 
@@ -99,7 +99,7 @@ impl Resource for Rule {
 }
 
 impl Rule {
-    /// The rules that are there from the start of a cluster that speaks this protocol.
+    /// Returns the rules of a new cluster that starts with this protocol version.
     pub(crate) fn defaults(protocol: u32) -> impl Iterator<Item = Rule> {
         use Severity::{Critical, Warning};
         use Signal::{

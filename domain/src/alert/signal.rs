@@ -1,4 +1,4 @@
-//! What rules may look at. All of it is in the state.
+//! Signals: the values that alert rules evaluate. All are computed from the state.
 
 use std::sync::Arc;
 
@@ -17,24 +17,24 @@ use crate::{
     vm::{Desired, Phase, Selector, Vm, is_down_with_host},
 };
 
-/// What a rule looks at: a whole number for each subject.
+/// A value that rules can evaluate: one integer for each subject.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[derive(strum::VariantArray)]
 pub enum Signal {
-    /// Whether a VM should run and does not.
+    /// Whether a VM should be running but is not.
     VmDown,
     /// Whether a VM's guest runs.
     VmRunning,
-    /// Whether a host is heard of.
+    /// Whether a host is reachable.
     HostUp,
-    /// Voters that are not heard of.
+    /// The number of unreachable voters.
     SilentVoters,
-    /// How many more voters may be lost.
+    /// How many more voters can fail before the quorum is lost.
     LosableVoters,
-    /// Operations that are stuck.
+    /// The number of stuck operations.
     StuckOperations,
-    /// For how long the next operation of a queue has waited, seconds.
+    /// How long the next operation of a queue has waited, seconds.
     QueueAgeS,
     /// Use of a node's disk, percent.
     DiskUsedPercent,
@@ -42,9 +42,9 @@ pub enum Signal {
     SyncMs,
     /// Days until a node's certificate expires.
     CertificateDays,
-    /// By how much a node's clock differs from the leader's, milliseconds.
+    /// The difference between a node's clock and the leader's, milliseconds.
     ClockSkewMs,
-    /// Canaries of a host that have failed, one after the other.
+    /// The number of consecutive failed canaries on a host.
     CanaryFailures,
     /// Whether a provider refuses its credentials.
     ProviderRefused,
@@ -54,21 +54,21 @@ pub enum Signal {
     ZoneUnattended,
     /// Use of a storage pool, percent.
     PoolUsedPercent,
-    /// Use of the disk that has the VMs of a host, percent.
+    /// Use of the disk on which a host keeps its VMs, percent.
     HostDiskUsedPercent,
-    /// Emergency access that is valid.
+    /// The number of valid emergency credentials.
     EmergencyAccess,
 }
 
 variants!(Signal: ALL);
 
-/// What a signal is.
+/// The name, description and properties of a signal.
 pub struct Definition {
     /// The name in the API and the CLI; its last word is the unit, where there is one.
     pub name: &'static str,
-    /// Of what there is one each.
+    /// The kind of subject, such as `host`.
     pub of: &'static str,
-    /// What it says.
+    /// The description for users.
     pub meaning: &'static str,
     /// Whether rules may name a project.
     pub is_of_vms: bool,
@@ -82,7 +82,7 @@ const fn of_vms(name: &'static str, meaning: &'static str) -> Definition {
     Definition { name, of: "VM", meaning, is_of_vms: true, has_labels: true, can_rise: false }
 }
 
-/// Whether something is so, which is 1, or not.
+/// Defines a signal whose value is 0 or 1.
 const fn fact(name: &'static str, of: &'static str, meaning: &'static str) -> Definition {
     Definition { can_rise: false, ..amount(name, of, meaning) }
 }
@@ -91,11 +91,11 @@ const fn amount(name: &'static str, of: &'static str, meaning: &'static str) -> 
     Definition { name, of, meaning, is_of_vms: false, has_labels: false, can_rise: true }
 }
 
-/// What a rule found: of what, and how much.
+/// A subject and the signal's value for it.
 pub(super) type Found = (Subject, i64);
 
 impl Signal {
-    /// What it is.
+    /// Returns the signal's name, description and properties.
     #[must_use]
     pub const fn definition(self) -> Definition {
         match self {
@@ -181,7 +181,7 @@ impl Signal {
         }
     }
 
-    /// The feature that brought the signal, unless every protocol has it.
+    /// The feature that introduced the signal. `None` if every protocol has it.
     pub(super) const fn feature(self) -> Option<Feature> {
         match self {
             Signal::VmDown
@@ -212,7 +212,7 @@ impl Signal {
     }
 }
 
-/// What a rule finds, each subject once.
+/// Returns the signal's value for each subject that the rule selects, each subject once.
 pub(super) fn find(state: &State, rule: &Rule, wall_ms: u64) -> Vec<Found> {
     let whole = |value: i64| vec![(Subject::Cluster, value)];
     let nodes = |value: &dyn Fn(&Condition) -> i64| {
@@ -231,7 +231,7 @@ pub(super) fn find(state: &State, rule: &Rule, wall_ms: u64) -> Vec<Found> {
                 )
             };
             let is_down = rule.signal == Signal::VmDown;
-            // One that is down with its machine is not meant to run before that is back, or lost.
+            // A VM that was shut down with its host is not expected to run until the host is back or lost.
             let should_run =
                 |vm: &Vm| vm.desired == Desired::Running && !is_down_with_host(state, vm);
             let vms = vms.filter(|vm| !is_down || should_run(vm));
@@ -248,7 +248,7 @@ pub(super) fn find(state: &State, rule: &Rule, wall_ms: u64) -> Vec<Found> {
         Signal::SilentVoters => {
             state.voters.as_ref().map_or_else(Vec::new, |it| whole(it.silent.into()))
         }
-        // Fewer can never lose one: that is no news.
+        // With fewer than three nodes the failure tolerance is always 0, so an alert would be noise.
         Signal::LosableVoters => {
             let voters = state.voters.as_ref().filter(|_| state.nodes.len() >= 3);
             voters.map_or_else(Vec::new, |it| whole(it.losable.into()))
@@ -264,8 +264,8 @@ pub(super) fn find(state: &State, rule: &Rule, wall_ms: u64) -> Vec<Found> {
             };
             Class::ALL.into_iter().map(|class| (Subject::Queue(class), age_s(class))).collect()
         }
-        // Before its first report it is not known, and no 0 from which it rises. It does not become empty by being
-        // silent.
+        // Skip a node until its first report, or its usage would seem to rise from 0. An unreachable node keeps its
+        // last value.
         Signal::DiskUsedPercent => {
             let known = state.nodes.values().filter(|it| state.conditions.contains_key(&it.id));
             known.map(|it| (Subject::Node(it.id), it.disk_used_percent.into())).collect()
@@ -279,7 +279,7 @@ pub(super) fn find(state: &State, rule: &Rule, wall_ms: u64) -> Vec<Found> {
         }),
         Signal::ClockSkewMs => nodes(&|condition| condition.clock_skew_ms.saturating_abs()),
         Signal::CanaryFailures => {
-            // Where none is made any more nothing is known.
+            // Old results say nothing about a host that gets no more canaries.
             let known = state.canaries.iter().filter(|(host, _)| {
                 let host = state.hosts.get(*host);
                 state.has_canaries() && host.is_some_and(|it| it.schedule == Schedule::Open)
@@ -289,7 +289,7 @@ pub(super) fn find(state: &State, rule: &Rule, wall_ms: u64) -> Vec<Found> {
         Signal::ProviderRefused => providers(state, |provider| provider.refusal.is_some()),
         Signal::ProviderOnHold => providers(state, |provider| provider.is_on_hold(state)),
         Signal::ZoneUnattended => {
-            // Nobody drives those of a provider that cannot be used, and that is told already.
+            // Skip providers that cannot be used: no node drives their zones, and other signals report them.
             let is_usable = |it: &&Arc<Provider>| it.refusal.is_none() && !it.is_on_hold(state);
             let providers = state.providers.values().filter(is_usable);
             let zones = providers.flat_map(|provider| state.zones_of(provider.id));
@@ -324,7 +324,7 @@ fn providers(state: &State, is_so: impl Fn(&Provider) -> bool) -> Vec<Found> {
     all.map(|it| (Subject::Provider(it.id), i64::from(is_so(it)))).collect()
 }
 
-/// The project of something, and what people call it.
+/// Returns a subject's project and display name.
 pub(super) fn named(state: &State, of: Subject) -> (Option<Name>, String) {
     let name = |name: Option<&Name>| name.map(Name::to_string).unwrap_or_default();
     match of {

@@ -1,4 +1,4 @@
-//! Silences: nobody is told of certain alerts for a while. The alerts are there all the same.
+//! Silences suppress notifications about matching alerts for a while. The alerts still exist.
 
 use serde::{Deserialize, Serialize};
 
@@ -11,26 +11,26 @@ use crate::{
     table::Resource,
 };
 
-/// A silence.
+/// Suppresses notifications about the alerts that match all its filters.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Silence {
-    /// Its name and identity.
+    /// Unique in the cluster; also the silence's key.
     pub name: Name,
-    /// The rule of the alerts; none for those of all.
+    /// Matches the alerts of this rule. `None`: any rule.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rule: Option<Name>,
-    /// The project of their VMs; none for whatever they are of.
+    /// Matches the alerts of this project. `None`: any alert, with or without a project.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub project: Option<Name>,
-    /// The name of what they are of; none for any.
+    /// Matches the alerts whose subject has this name. `None`: any subject.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub of: Option<Name>,
-    /// Wall time of its end, Unix milliseconds.
+    /// Expiry: wall time, Unix milliseconds.
     pub until_wall_ms: u64,
-    /// Why.
+    /// The author's reason; never empty.
     pub reason: String,
-    /// Who asked for it.
+    /// The principal that set it.
     pub author: Principal,
     /// The entry that changed it last.
     pub revision: Revision,
@@ -39,7 +39,7 @@ pub struct Silence {
 impl Resource for Silence {
     type Key = Name;
     const KIND: &'static str = "silence";
-    // It ends by itself.
+    // A silence expires by itself, so it does not block the deletion of its project.
     const KEEPS_PROJECT: bool = false;
 
     fn key(&self) -> Name {
@@ -57,7 +57,7 @@ impl Resource for Silence {
 }
 
 impl State {
-    /// A silence that an alert falls under at this wall time.
+    /// Returns a silence that matches the alert at this wall time.
     #[must_use]
     pub fn silence_of(&self, alert: &Alert, wall_ms: u64) -> Option<&Silence> {
         let holds = |silence: &&Silence| {

@@ -1,4 +1,4 @@
-//! Emergency access: a credential for whoever is root on a node, when nobody else can let people in.
+//! Emergency access: a credential for root on a node, for when there is no other way to sign in.
 
 use serde::{Deserialize, Serialize};
 
@@ -13,7 +13,8 @@ use crate::{
     scope::Scope,
 };
 
-/// Somebody who is root on a node. That has shown it by the key of the cluster's authority.
+/// A request for emergency access. The caller has proved with the key of the cluster's certificate authority that it is
+/// root on a node.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Emergency {
@@ -27,7 +28,7 @@ pub struct Emergency {
     pub secret_sha256: Digest,
 }
 
-/// Makes an admin for a short time.
+/// Creates a short-lived admin credential.
 pub(super) fn let_in(draft: &mut Draft, emergency: Emergency) -> Result<(), Rejected> {
     let Emergency { credential: id, name, reason, secret_sha256 } = emergency;
     let new = Credential {

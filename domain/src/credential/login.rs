@@ -1,5 +1,5 @@
-//! A login: the credential of somebody who has signed in at an issuer. It has the role of one member, and ends when that
-//! member changes.
+//! Logins: credentials of users who signed in at an issuer. A login has the role of one member, and is revoked when
+//! that member changes.
 
 use std::sync::Arc;
 
@@ -19,27 +19,27 @@ use crate::{
     table::Resource,
 };
 
-/// Who has signed in.
+/// The user behind a login.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Login {
-    /// What the issuer calls the person.
+    /// The user's id at the issuer.
     pub subject: String,
     /// The member whose role it has.
     pub member: MemberKey,
-    /// SHA-256 of the ID token, which is of no use a second time.
+    /// SHA-256 of the ID token, so that the token cannot be used twice.
     pub token_sha256: Digest,
 }
 
 impl Login {
-    /// Where the person has signed in.
+    /// The issuer at which the user signed in.
     #[must_use]
     pub const fn issuer(&self) -> &Name {
         &self.member.1
     }
 }
 
-/// Somebody who signs in. A node has checked their ID token.
+/// A sign-in. A node has already verified the user's ID token.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct SignIn {
@@ -51,9 +51,9 @@ pub struct SignIn {
     pub issuer: Name,
     /// See [`Login::subject`].
     pub subject: String,
-    /// The groups of the person, as far as they are members.
+    /// Those of the user's groups that are members.
     pub groups: Vec<String>,
-    /// The one project in which they want to have a role; none for as much as they may.
+    /// Limits the login to this project. `None`: the widest scope in which the user has a role.
     pub project: Option<Name>,
     /// SHA-256 of the credential's secret.
     pub secret_sha256: Digest,
@@ -61,7 +61,7 @@ pub struct SignIn {
     pub token_sha256: Digest,
 }
 
-/// Makes a credential for somebody who signs in.
+/// Creates a credential for a user who signs in.
 pub(super) fn sign_in(draft: &mut Draft, sign_in: SignIn) -> Result<(), Rejected> {
     let (state, wall_ms) = (draft.state(), draft.wall_ms());
     issuer::existing(state, &sign_in.issuer)?;
@@ -97,7 +97,7 @@ pub(super) fn sign_in(draft: &mut Draft, sign_in: SignIn) -> Result<(), Rejected
     create(draft, new)
 }
 
-/// Where somebody gets a role, and the member whose role it is: of all that they are there, the one with the highest.
+/// Chooses the login's scope, and the member with the highest role among those that match the user in that scope.
 fn chosen<'a>(state: &'a State, sign_in: &SignIn) -> Result<(Scope, &'a Arc<Member>), Rejected> {
     let is_them = |member: &&Arc<Member>| {
         let (_, issuer, who) = &member.key;
@@ -108,7 +108,7 @@ fn chosen<'a>(state: &'a State, sign_in: &SignIn) -> Result<(Scope, &'a Arc<Memb
             }
     };
     let theirs: Vec<&Arc<Member>> = state.members.values().filter(is_them).collect();
-    // They come by scope, the cluster first.
+    // Members are sorted by scope, the cluster first.
     let mut scopes: Vec<&Scope> = theirs.iter().map(|member| &member.key.0).collect();
     scopes.dedup();
     let scope = match (&sign_in.project, scopes.first()) {
@@ -133,7 +133,7 @@ fn several(scopes: &[&Scope]) -> Rejected {
     Rejected { reason: Reason::Invalid, message, violations: vec![violation] }
 }
 
-/// Whoever is told this can pass it on to an admin.
+/// Builds an error with a command that the user can forward to an admin.
 fn no_role(sign_in: &SignIn) -> Rejected {
     let SignIn { issuer, subject, project, .. } = sign_in;
     let there = project.as_ref().map_or_else(String::new, |name| format!(" in project {name}"));
@@ -143,7 +143,7 @@ fn no_role(sign_in: &SignIn) -> Rejected {
     Rejected::new(Reason::PermissionDenied, message)
 }
 
-/// Ends a login, for whoever has it.
+/// Revokes the caller's own login.
 pub(super) fn sign_out(draft: &mut Draft, id: CredentialId) -> Result<(), Rejected> {
     let is_own = *draft.principal() == Principal::Credential(id);
     let row = draft.state().credentials.get(&id).filter(|row| is_own && row.login.is_some());
@@ -156,7 +156,7 @@ pub(super) fn sign_out(draft: &mut Draft, id: CredentialId) -> Result<(), Reject
     Ok(())
 }
 
-/// Ends the logins of which this is true.
+/// Revokes the logins for which `is_meant` returns true.
 pub(crate) fn end_logins(draft: &mut Draft, is_meant: impl Fn(&Login) -> bool) {
     let rows = draft.state().credentials.values().filter(|row| !row.revoked);
     let rows = rows.filter(|row| row.login.as_ref().is_some_and(&is_meant));

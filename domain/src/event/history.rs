@@ -71,7 +71,8 @@ pub struct History<'a> {
 
 /// The cluster right after an event.
 pub struct Past {
-    /// The current state, with the event's VMs and hosts set back. Only for display: other rows and indexes are current.
+    /// The current state, with the event's VMs and hosts as they were then. Only for display: other rows and indexes
+    /// are current.
     pub state: State,
     /// VMs whose phase is unknown, because the events with their instance or its host are no longer kept.
     pub unknown_phase: BTreeSet<VmId>,
@@ -245,7 +246,7 @@ impl<'a> History<'a> {
         }
     }
 
-    /// Sets back which instances are on a host, and what they take of it.
+    /// Restores a host's instances and allocated capacity as of `revision`.
     fn restore_usage(&self, state: &mut State, host: HostId, revision: Revision) {
         for instance in self.state.instances_on(host) {
             state.indexes.instances_by_host.remove(&(host, instance.id));

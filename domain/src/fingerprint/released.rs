@@ -1,5 +1,5 @@
-//! The layout that fingerprints of protocol 5 depend on. It is that of a5b2af1b, so nothing here ever changes: a type
-//! that gets another name keeps the old one for serde, and fields and variants keep their order.
+//! The layout that fingerprints of protocol 5 depend on. It is that of release a5b2af1b and must never change: a
+//! renamed type keeps its old name for serde, and fields and variants keep their order.
 
 /// The variants of `Change` and `RowKey`, in the order of a5b2af1b.
 const RESOURCES: &[&str] = &[

@@ -1,4 +1,4 @@
-//! What a rule wants of rows that are not its own noun's: each way in which one noun changes another.
+//! Effects: all the ways in which one resource's handler changes the rows of another.
 
 use std::sync::Arc;
 
@@ -21,7 +21,7 @@ use crate::{
     token, vm, volume,
 };
 
-/// Something that follows from what a rule has decided, with all that is needed to do it.
+/// A change that a handler requests in other rows, with the data needed to apply it.
 #[derive(Clone, Debug)]
 pub(crate) enum Consequence {
     /// Lease time has passed.
@@ -30,7 +30,7 @@ pub(crate) enum Consequence {
     UpgradeDisks,
     /// A node joined with this token.
     TokenUsed(TokenId, NodeId),
-    /// A node was removed: nobody drives its hosts, and its copies of images are gone.
+    /// A node was removed: no node drives its hosts, and its copies of images are lost.
     NodeGone(NodeId),
     /// A project was deleted.
     ProjectGone(Name),
@@ -42,97 +42,97 @@ pub(crate) enum Consequence {
     ProviderGone(Name, Vec<HostId>),
     /// There is a new data key, with which these secrets are sealed.
     Resealed(Resealed),
-    /// An issuer was deleted: nobody has a role through it any more.
+    /// An issuer was deleted, so it grants no more roles.
     IssuerGone(Name),
-    /// A member has another role, or none: whoever signed in as that does so again.
+    /// A member's role was changed or removed, so its users must sign in again.
     MemberChanged(MemberKey),
     /// A provider refused a machine in this zone.
     OutOf(HostId, host::Refusal),
     /// An admin updated a provider, perhaps after a quota was raised.
     ProviderUpdated(ProviderId),
-    /// An image's disk has this size, MiB, which its VMs book.
+    /// An image's disk was measured: the size in MiB to allocate for its VMs.
     DiskMeasured(ImageId, u32),
-    /// It is a host's turn to have its canary made, deleted or judged; with ids for a new VM and an operation.
+    /// A host's canary needs its next step. Carries ids for a new VM and a new operation.
     CanaryTurn(HostId, VmId, OperationId),
 
-    /// A guest becomes a VM on the host that it is on, with its machine if that is a provider's.
+    /// A foreign guest becomes a VM on its current host. Carries the rental if the machine is a provider's.
     Adopt(Place, Option<Arc<Rental>>),
-    /// A guest that became a VM was taken over by its host, which sees it so.
+    /// The host has taken over an adopted guest, and observed this state.
     Adopted(VmId, Observed),
-    /// A VM that had no host has one.
+    /// A VM without a host was placed.
     Placed(VmId),
-    /// A migration that waits has its target.
+    /// A waiting migration got its target.
     Reserved(VmId),
-    /// A guest is to leave a host that is being drained, by this operation.
+    /// This operation is to migrate a VM off a draining host.
     Evacuate(VmId, OperationId),
-    /// A VM of a lost host is to start elsewhere, by this operation.
+    /// This operation is to fail over a VM of a lost host.
     Relocate(VmId, OperationId),
-    /// The provider took a VM's machine back, and why it is made anew by this operation.
+    /// A VM's machine was preempted. This operation recreates the VM, with this reason.
     MakeAnew(VmId, OperationId, String),
-    /// A host has reported of a VM's instance.
+    /// A host has reported on a VM's instance.
     Seen(Seen),
     /// A VM's failed instance has no guest, so it holds no volume open.
     GuestAbsent(VmId),
     /// A host has more instances than it has capacity for.
     Overbooked(HostId),
-    /// A VM's disks were made in its pool.
+    /// A VM's disks were created in its pool.
     DisksMade(VmId),
-    /// The disks of a VM that is deleted were removed from its pool.
+    /// A deleted VM's disks were removed from its pool.
     DisksRemoved(VmId),
-    /// What a VM's operation wants has failed, and why. It is tried again, unless it has failed too often.
+    /// A step of a VM's operation failed for this reason. It is retried, unless it has failed too often.
     Failed(VmId, String),
-    /// How far the copying of a guest is, and whether the guest has left with an agent that answered.
+    /// The progress of a migration's copy, and whether the guest left the source with a responding agent.
     Copied(VmId, Option<Progress>, bool),
     /// A guest ended while it was copied.
     CopyFailed(VmId, Ended),
-    /// A guest shows whether it works where it has come.
+    /// The result of checking a migrated guest on its target.
     GuestShown(VmId, Life),
 
-    /// A host was opened, cordoned or is to be drained.
+    /// A host was opened, cordoned or set to drain.
     Scheduled(HostId),
-    /// Guests come back to a host, by this operation; each with the id of its part.
+    /// This operation migrates VMs back to a host. Each VM comes with the id of its child operation.
     ComeBack(HostId, Box<Operation>, Vec<(VmId, OperationId)>),
-    /// By this operation these VMs do the same, each by a part of its own.
+    /// This operation applies one action to these VMs, with a child operation for each.
     Each(Box<Operation>, vm::Action, Vec<(VmId, OperationId)>),
-    /// A host's machine goes down, and its guests with it.
+    /// A host's machine is shutting down, and its guests with it.
     GoDown(HostId),
-    /// A host was removed, and with it what hosts were still to do with files of volumes there.
+    /// A host was removed, so pending work on volume files there is dropped.
     VolumesGone(HostId),
-    /// How far a host has copied the volume that this operation moves.
+    /// A host's progress with the volume that this operation moves.
     VolumeCopied(OperationId, Copied),
     /// A host has reported its progress with this copy of disks.
     DisksCopied(Whose, u64, Copied),
     /// A host has removed this copy of disks. Reports of protocol 5 do not name the place.
     CopyRemoved(Whose, u64, Option<disk::Place>),
-    /// A host was removed, which this operation drained.
+    /// A host was removed. Carries the operation that was draining it, if any.
     HostGone(HostId, Option<OperationId>),
 
-    /// An operation begins, and takes the place of the one that its VM has.
+    /// An operation begins, and supersedes its VM's current one.
     Begin(Box<Operation>),
-    /// An operation that had ended goes on: its VM is busy with it.
+    /// An operation that had ended resumes, and becomes its VM's current operation again.
     GoOn(OperationId),
-    /// An operation has ended: what was busy with it is free.
+    /// An operation has ended, and releases the objects that were busy with it.
     Free(Arc<Operation>),
-    /// An operation was cancelled or abandoned: what was wanted of its VM before is wanted again. This is the operation
-    /// as it was until then.
+    /// An operation was cancelled or abandoned, so its VM's previous desired state is restored. Carries the operation
+    /// as it was before it ended.
     TakeBack(Arc<Operation>),
-    /// A migration is to be undone, and why.
+    /// A migration is to be rolled back, for this reason.
     Unwind(VmId, String),
-    /// Receivers of alerts were told, or why not.
+    /// The result of a notification: the receivers, or the error.
     Notified(OperationId, Result<String, String>),
 
-    /// The cause may be gone for which a VM's instance failed: it is made once more.
+    /// The cause of a VM's failed instance may have been fixed, so the instance is retried.
     TryInstanceAgain(VmId),
-    /// Something was asked of a VM's disks, perhaps a way back.
+    /// A change to a VM's disks was requested, possibly a rollback.
     Reconfigure(VmId, Option<Rollback>),
-    /// What a VM starts with next has changed.
+    /// The spec for a VM's next start has changed.
     SpecChanged(VmId),
-    /// A migration that waits finds no target, and why.
+    /// A waiting migration has no target, for this reason.
     NoTarget(VmId, String),
 }
 
 impl Consequence {
-    /// Changes the rows that it is about.
+    /// Applies the effect.
     pub(crate) fn carry_out(self, draft: &mut Draft) {
         match self {
             Consequence::TimePassed => cluster::pass_time(draft),

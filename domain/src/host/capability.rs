@@ -1,6 +1,7 @@
-//! What a host's driver can do beyond the life of instances: not every hypervisor and provider can do all of it.
+//! Optional driver capabilities. Not every hypervisor or provider supports more than the basic life cycle of instances.
 //!
-//! The host's node reports what is lacking. A node of protocol 4 reports nothing, and all of it is expected.
+//! The host's node reports the capabilities that are missing. A node of protocol 4 reports none, so its hosts are
+//! assumed to have all.
 
 use serde::{Deserialize, Serialize};
 
@@ -10,7 +11,7 @@ use crate::{
     variants::variants,
 };
 
-/// Something that not every driver can do.
+/// An optional feature of a driver.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[derive(strum::IntoStaticStr, strum::VariantArray)]
@@ -20,24 +21,24 @@ pub enum Capability {
     Migrate,
     /// Pause guests.
     Pause,
-    /// Connect people to a guest's serial console.
+    /// Connect users to a guest's serial console.
     Console,
     /// Attach volumes and take snapshots.
     Disks,
     /// Show a guest's screen.
     Screen,
-    /// Start guests by UEFI.
+    /// Boot guests with UEFI.
     Uefi,
     /// Give guests a TPM.
     Tpm,
-    /// Adopt VMs that were there before the cluster.
+    /// Adopt VMs that the cluster did not create.
     Adopt,
 }
 
 variants!(Capability: as_str, ALL);
 
 impl Capability {
-    /// What a driver without it cannot do, and what to do instead.
+    /// The error text for a driver that lacks it, with an alternative.
     const fn refusal(self) -> &'static str {
         match self {
             Capability::Migrate => "cannot migrate VMs; recreate the VM on another host",
@@ -61,16 +62,16 @@ impl Capability {
 }
 
 impl Host {
-    /// Whether its driver can do this.
+    /// Whether the host's driver has this capability.
     #[must_use]
     pub fn can(&self, capability: Capability) -> bool {
         !self.lacks.contains(&capability)
     }
 
-    /// Refuses what its driver cannot do.
+    /// Checks that the host's driver has this capability.
     ///
     /// # Errors
-    /// [`Reason::HostUnfit`], with what to do instead.
+    /// [`Reason::HostUnfit`] if it does not. The message suggests an alternative.
     pub fn expect(&self, capability: Capability) -> Result<(), Rejected> {
         if self.can(capability) {
             return Ok(());

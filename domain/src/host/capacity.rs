@@ -1,14 +1,14 @@
-//! What a host has and what an instance takes.
+//! Capacity: the CPU, memory and disk that a host has or an instance needs.
 
 use serde::{Deserialize, Serialize};
 
 use crate::{table::Amount, vm::VmSpec};
 
-/// Amounts of what is shared out.
+/// Amounts of CPU, memory and disk space.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Capacity {
-    /// Processor time, thousandths of a CPU. A host counts its CPUs times its overcommit.
+    /// CPU time, thousandths of a CPU. A host has its number of CPUs times its overcommit factor.
     pub cpu_millicores: u64,
     /// Memory, MiB.
     pub memory_mib: u64,
@@ -17,12 +17,12 @@ pub struct Capacity {
 }
 
 impl Capacity {
-    /// As much as one may want.
+    /// The maximum of every amount.
     pub const UNLIMITED: Capacity =
         Capacity { cpu_millicores: u64::MAX, memory_mib: u64::MAX, disk_mib: u64::MAX };
 
-    /// What an instance of `spec` takes, beside a disk that is as large as the one of its image:
-    /// [`Vm::needs`](crate::vm::Vm::needs) counts that too.
+    /// The capacity that an instance of `spec` needs. This omits a root disk whose size comes from the image;
+    /// [`Vm::needs`](crate::vm::Vm::needs) includes it.
     #[must_use]
     pub fn of(spec: &VmSpec) -> Capacity {
         Capacity {
@@ -32,13 +32,13 @@ impl Capacity {
         }
     }
 
-    /// Whether this much more fits beside `used` into `whole`.
+    /// Whether `self` plus `used` fits into `whole`.
     #[must_use]
     pub fn fits(self, whole: Capacity, used: Capacity) -> bool {
         self.shortage(whole, used).is_none()
     }
 
-    /// The first amount that does not fit beside `used` into `whole`.
+    /// Names the first amount in which `self` plus `used` exceeds `whole`.
     #[must_use]
     pub fn shortage(self, whole: Capacity, used: Capacity) -> Option<&'static str> {
         let with = self.plus(used);
@@ -53,7 +53,7 @@ impl Capacity {
         }
     }
 
-    /// The sum.
+    /// The sum of each amount, saturating.
     #[must_use]
     pub fn plus(self, other: Capacity) -> Capacity {
         Capacity {
@@ -73,7 +73,7 @@ impl Capacity {
         }
     }
 
-    /// The difference, never below nothing.
+    /// The difference of each amount, saturating at 0.
     #[must_use]
     pub fn minus(self, other: Capacity) -> Capacity {
         Capacity {

@@ -1,4 +1,4 @@
-//! What may be asked of hosts.
+//! Commands for hosts, from their nodes and from admins.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -15,51 +15,53 @@ use crate::{
     vm::Cpus,
 };
 
-/// What may be asked of hosts.
+/// A command for hosts.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub enum HostCommand {
-    /// A node took up driving a host, after the host's boot or its own start: grants the lease.
+    /// Grants a host's lease to a node, after the host has booted or the node has started.
     Grant(Box<Grant>),
-    /// A node still drives these hosts; the fences show that it is still the one.
+    /// Renews the leases of these hosts. The fences prove that the node still holds them.
     Renew(Vec<(HostId, Fence)>),
-    /// The node that drives these hosts is about to stop and will be back. Until then their silence means nothing.
+    /// Announces that the node of these hosts is about to stop and will return. Until then, missing renewals do not
+    /// make the hosts lost.
     Away {
         /// The hosts, with the fences of their leases.
         hosts: Vec<(HostId, Fence)>,
-        /// For how long at most, milliseconds. The leases last so long, and no guard was told of more.
+        /// The longest absence, milliseconds. The leases are extended by this much, and no guard was given a later
+        /// deadline.
         for_ms: u64,
-        /// Whether their machine goes down, and their guests with it.
+        /// Whether their machine is shutting down, and their guests with it.
         #[serde(default)]
         with_guests: bool,
     },
-    /// Whether instances may come to a host, and whether those on it are to leave.
+    /// Opens, cordons or drains a host.
     Schedule {
         /// The host.
         host: HostId,
-        /// What is wanted.
+        /// The new schedule.
         schedule: Schedule,
-        /// The operation's id, when guests are to leave.
+        /// The id for the drain operation, if the host is to be drained.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         operation: Option<OperationId>,
     },
-    /// Let instances come to a host again, and have VMs come back that left it when it was drained.
+    /// Opens a host again, and migrates back the VMs that left when it was drained.
     Restore {
         /// The host.
         host: HostId,
         /// The operation's id.
         operation: OperationId,
-        /// The VMs that may be asked to, each with the id of its migration.
+        /// The candidate VMs, each with the id for its migration.
         moves: Vec<(VmId, OperationId)>,
     },
-    /// Give it labels, and take some away.
+    /// Sets and removes labels of a host.
     Label {
         /// The host.
         host: HostId,
-        /// The labels, each with its value; none takes it away.
+        /// The labels to change. `None` removes a label.
         labels: BTreeMap<LabelKey, Option<String>>,
     },
-    /// The pools that a host sees, told by who holds the lease that has this fence.
+    /// The lease holder's report of the pools that a host can access.
     Pools {
         /// The host.
         host: HostId,
@@ -68,62 +70,62 @@ pub enum HostCommand {
         /// The pools, by name.
         pools: BTreeMap<Name, PoolId>,
     },
-    /// How full the file systems are on which disks lie, told by who holds the lease that has this fence.
+    /// The lease holder's report of the free space in a host's file systems for disks.
     Space {
         /// The host.
         host: HostId,
         /// The lease's fence.
         fence: Fence,
-        /// What is news.
+        /// Only the file systems whose usage has changed by at least a step.
         space: Space,
     },
-    /// The CPUs that a host can give its guests, told by who holds the lease that has this fence.
+    /// The lease holder's report of the CPU models that a host offers to guests.
     Cpus {
         /// The host.
         host: HostId,
         /// The lease's fence.
         fence: Fence,
-        /// The CPUs.
+        /// The host's own CPU and the models that it offers.
         cpus: Cpus,
     },
-    /// What the driver of a host cannot do, told by who holds the lease that has this fence.
+    /// The lease holder's report of the capabilities that a host's driver lacks.
     Capabilities {
         /// The host.
         host: HostId,
         /// The lease's fence.
         fence: Fence,
-        /// What it cannot do.
+        /// The missing capabilities.
         lacks: BTreeSet<Capability>,
     },
-    /// What ends a host's guests when it cannot renew the lease that has this fence. Its node says `Guard` or `Watchdog`
-    /// after the guard has its deadline, and takes it back before it lets the guard go. Since protocol 6 it also ends an
-    /// absence that was announced under an earlier lease.
+    /// Reports the mechanism that ends a host's guests if the lease with this fence is not renewed. The node reports
+    /// `Guard` or `Watchdog` only after the guard has its deadline, and withdraws that before it releases the guard.
+    /// Since protocol 6 this also ends an absence that was announced under an earlier lease.
     Fencing {
         /// The host.
         host: HostId,
         /// The lease's fence.
         fence: Fence,
-        /// What it is.
+        /// The mechanism that is in effect.
         fencing: Fencing,
     },
-    /// A fencing agent has cut a host's power and read it back as off.
+    /// A fencing agent has cut a host's power and verified that it is off.
     PoweredOff {
         /// The host.
         host: HostId,
         /// The boot that ended.
         boot: BootId,
-        /// The fence of the lease that the host held when the agent was sent.
+        /// The fence of the host's lease at the time the agent was started.
         fence: Fence,
     },
-    /// A person has seen that a lost host is off: its instances ended. `boot` names which life of the
-    /// host that is; if it renews later, it is refused.
+    /// An admin confirms that a lost host is off, so its guests have ended. This applies to one boot of the host: if
+    /// the host later requests a lease in that boot, it is refused.
     ConfirmDead {
         /// The host.
         host: HostId,
         /// The boot that ended.
         boot: BootId,
     },
-    /// Forget a lost host that has no instances.
+    /// Removes a lost host that has no instances.
     Remove {
         /// The host.
         host: HostId,
@@ -156,23 +158,23 @@ impl ResourceCommand for HostCommand {
     }
 }
 
-/// What a node says of a host that it takes up.
+/// A node's description of a host whose lease it requests.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Grant {
-    /// The host's identity, kept on the host.
+    /// The host's id, which is stored on the host.
     pub host: HostId,
     /// Its name.
     pub name: Name,
     /// The driver's kind.
     pub driver: Name,
-    /// What the machine has.
+    /// The machine's total capacity.
     pub capacity: Capacity,
-    /// What is kept back for the machine itself.
+    /// The part that is reserved for the machine itself.
     pub reserved: Capacity,
-    /// The present boot.
+    /// The id of the current boot.
     pub boot: BootId,
-    /// Domains that are not ours.
+    /// The number of foreign VMs on the host.
     #[serde(default)]
     pub foreign: u32,
 }

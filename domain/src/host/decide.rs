@@ -1,4 +1,4 @@
-//! The rules of hosts.
+//! Handlers of the host commands.
 
 use std::collections::BTreeMap;
 
@@ -19,7 +19,6 @@ use crate::{
     table::Resource,
 };
 
-/// Decides about hosts.
 pub(super) fn decide(draft: &mut Draft, command: HostCommand) -> Result<(), Rejected> {
     match command {
         HostCommand::Grant(grant) => take_up(draft, *grant),
@@ -41,7 +40,7 @@ pub(super) fn decide(draft: &mut Draft, command: HostCommand) -> Result<(), Reje
                 return Err(Rejected::new(Reason::TooLarge, message));
             }
             draft.put(host.with(|machine| {
-                // Of what it does not see any more another has the word.
+                // Drop the usage of pools that this host no longer has; another host will report it.
                 machine.space.pools.retain(|id, _| pools.values().any(|there| there == id));
                 machine.pools = pools;
             }));
@@ -94,7 +93,8 @@ fn take_up(draft: &mut Draft, grant: Grant) -> Result<(), Rejected> {
         return Err(Rejected::taken("a host named", &grant.name));
     }
     if old.is_none() {
-        // A zone has nothing of its own. One that is gone, with its provider, must not come back as a machine.
+        // A grant without capacity is for a zone. A zone that was deleted with its provider must not be recreated as a
+        // machine.
         if state.has(Feature::Renting) && grant.capacity == Capacity::default() {
             return Err(Rejected::not_found(Host::KIND, grant.host));
         }
@@ -104,8 +104,7 @@ fn take_up(draft: &mut Draft, grant: Grant) -> Result<(), Rejected> {
         let violation = Violation::new("hosts.reserved", "exceeds the host's capacity");
         return Rejected::unless_empty(vec![violation]);
     }
-    // While another node holds the lease the host has an owner; it may be taken over only after it
-    // lapsed.
+    // A host can be taken over from another node only after that node's lease has expired.
     if let Some(old) = &old
         && old.node != node
         && old.is_reachable()
@@ -113,7 +112,8 @@ fn take_up(draft: &mut Draft, grant: Grant) -> Result<(), Rejected> {
         let message = format!("host {} is controlled by node {}", old.name, old.node);
         return Err(Rejected::new(Reason::Fenced, message));
     }
-    // Whoever said that it was off was wrong: its guests may run, and elsewhere too.
+    // The host was confirmed to be off, but has not rebooted. Its guests may still run, and may have been started
+    // elsewhere too.
     if let Some(old) = &old
         && old.boot() == Some(grant.boot)
         && matches!(old.ended(), Some(Evidence::Agent | Evidence::Person))
@@ -202,7 +202,7 @@ fn remove(draft: &mut Draft, id: HostId) -> Result<(), Rejected> {
     let state = draft.state();
     let host = state.hosts.get(&id).ok_or_else(|| Rejected::not_found(Host::KIND, id))?;
     if host.zone().is_some() {
-        // Nobody would look after what is left there.
+        // Without the host, no node would manage the machines that are left in the zone.
         let message = format!(
             "host {} is a zone of a provider, and goes with it: see `novacron provider delete`",
             host.name
@@ -248,7 +248,7 @@ mod tests {
     use crate::{State, id::BootId, name::Name};
 
     #[test]
-    fn a_zone_that_is_gone_does_not_come_back_as_a_machine() {
+    fn deleted_zone_is_not_recreated_as_a_machine() {
         let check = |cpu_millicores, protocol_version, is_taken_up| {
             let state = State { protocol_version, ..State::default() };
             let mut draft = Draft::new(state, Principal::Node(1), 0);
@@ -266,7 +266,7 @@ mod tests {
         };
         check(1_000, 5, true);
         check(0, 5, false);
-        // So it was decided before there were zones.
+        // Protocol 4 has no zones, and accepts such a grant.
         check(0, 4, true);
     }
 }

@@ -1,5 +1,5 @@
-//! A host as it is stored and sent: one flat map. Older nodes read it, and the hash of the history is made of it, so a
-//! machine's keeps its bytes.
+//! The stored and transmitted form of a host: one flat map. Older nodes read it and the history's hash covers it, so
+//! the encoding of a machine must not change.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -52,7 +52,7 @@ pub(super) struct Encoded {
     ended: Option<Evidence>,
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     lacks: BTreeSet<Capability>,
-    /// What a rented host is; the fields of machines then say nothing.
+    /// Set for a zone. The fields of machines then have their defaults and are ignored.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     zone: Option<Zone>,
     revision: Revision,

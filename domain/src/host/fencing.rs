@@ -1,8 +1,8 @@
-//! Whether the guests of a host that is not heard of are known to have ended, and how.
+//! Fencing: decides whether the guests of an unreachable host are known to have ended.
 //!
-//! Silence proves nothing: a host that is cut off runs on. What proves that its guests ended is
-//! [`Evidence`], and each kind covers what it covers: a guard ends the guests that may be started
-//! elsewhere, and no others; a machine without power runs none.
+//! Being unreachable proves nothing, because a partitioned host keeps running. Only [`Evidence`] proves that guests
+//! have ended, and its kinds differ in scope: a guard ends only the guests that may fail over, while a powered-off
+//! machine runs no guests at all.
 
 use serde::{Deserialize, Serialize};
 
@@ -19,28 +19,27 @@ use crate::{
     variants::variants,
 };
 
-/// What ends a host's guests when the host cannot renew its lease.
+/// The mechanism that ends a host's guests when its lease is not renewed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[derive(strum::IntoStaticStr)]
 #[strum(serialize_all = "snake_case")]
 pub enum Fencing {
-    /// Nothing: they run on.
+    /// None: the guests keep running.
     #[default]
     None,
-    /// The guard, a process of its own on the host. It was seen to work, and has a deadline that lies
-    /// before the end of the lease.
+    /// The guard, a separate process on the host. It has been verified to work, and its deadline is before the lease
+    /// expires.
     Guard,
-    /// The guard and a watchdog, which resets the machine before the end of the lease when the guard stands
-    /// still.
+    /// The guard and a watchdog. If the guard hangs, the watchdog resets the machine before the lease expires.
     Watchdog,
 }
 
 variants!(Fencing: as_str);
 
 impl Fencing {
-    /// The setting that says whether a lapsed lease proves anything where this ends the guests; none where
-    /// nothing does.
+    /// The setting that decides whether an expired lease counts as evidence with this mechanism. `None` without a
+    /// mechanism.
     const fn counts_by(self) -> Option<Key> {
         match self {
             Fencing::None => None,
@@ -50,24 +49,24 @@ impl Fencing {
     }
 }
 
-/// How it is known that guests of a lost host have ended.
+/// Proof that guests of a lost host have ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[derive(strum::IntoStaticStr)]
 #[strum(serialize_all = "snake_case")]
 pub enum Evidence {
-    /// The lease lapsed, and the host's guard ends its guests before that, or its watchdog resets it.
+    /// The lease has expired. Before that, the host's guard ended its guests or its watchdog reset the machine.
     Guard,
-    /// A fencing agent cut the host's power and read it back as off.
+    /// A fencing agent cut the host's power and verified that it is off.
     Agent,
-    /// A person has seen that the host is off.
+    /// An admin confirmed that the host is off.
     Person,
 }
 
 variants!(Evidence: as_str);
 
 impl Evidence {
-    /// Whether it proves the end of this instance's guest. A guard spares guests that are to stay.
+    /// Whether it proves that this instance's guest has ended. A guard does not end guests that cannot fail over.
     #[must_use]
     pub const fn covers(self, instance: &Instance) -> bool {
         match self {
@@ -77,7 +76,7 @@ impl Evidence {
     }
 }
 
-/// The host, if the node that drives it under this lease speaks of it.
+/// Returns the host, if `fence` is that of its latest lease and the command comes from the host's node.
 pub(crate) fn driven(draft: &Draft, id: HostId, fence: Fence) -> Result<Host, Rejected> {
     let host = held(draft, id, fence)?;
     if matches!(*draft.principal(), Principal::Node(node) if node == host.node) {
@@ -86,8 +85,8 @@ pub(crate) fn driven(draft: &Draft, id: HostId, fence: Fence) -> Result<Host, Re
     Err(Rejected::new(Reason::Fenced, "another node controls the host"))
 }
 
-/// A fencing agent has read the power of a host back as off. `fence` is that of the lease which the
-/// host held when the agent was sent: whoever has taken the host up since is not meant.
+/// Records that a fencing agent has verified that a host is off. `fence` is that of the host's lease when the agent was
+/// started. The report is refused if a new lease was granted since.
 pub(super) fn powered_off(
     draft: &mut Draft,
     id: HostId,
@@ -105,7 +104,7 @@ pub(super) fn powered_off(
     Ok(())
 }
 
-/// The host, if its last lease is the one meant.
+/// Returns the host, if `fence` is that of its latest lease.
 fn held(draft: &Draft, id: HostId, fence: Fence) -> Result<Host, Rejected> {
     let host = draft.state().hosts.get(&id).ok_or_else(|| Rejected::not_found("host", id))?;
     if host.fence != fence {
@@ -114,7 +113,7 @@ fn held(draft: &Draft, id: HostId, fence: Fence) -> Result<Host, Rejected> {
     Ok(Host::clone(host))
 }
 
-/// A person says that a host which is lost, or away, is off.
+/// Records an admin's confirmation that a lost or absent host is off.
 pub(super) fn confirm_dead(draft: &mut Draft, id: HostId, boot: BootId) -> Result<(), Rejected> {
     let state = draft.state();
     let host = state.hosts.get(&id).ok_or_else(|| Rejected::not_found("host", id))?;
@@ -130,7 +129,7 @@ pub(super) fn confirm_dead(draft: &mut Draft, id: HostId, boot: BootId) -> Resul
         return Err(Rejected::new(Reason::HostUnfit, message));
     }
     if is_away {
-        // It was to come back, and will not.
+        // The host announced that it would return, so it still has a lease. Revoke that first.
         super::lose(draft, id);
         draft.recheck(Recheck::Pools);
         follow(draft);
@@ -140,7 +139,7 @@ pub(super) fn confirm_dead(draft: &mut Draft, id: HostId, boot: BootId) -> Resul
     Ok(())
 }
 
-/// What the lapse of a host's lease proves.
+/// Records an expired lease as evidence, if the host had a guard or watchdog and the settings trust it.
 pub(super) fn lapsed(draft: &mut Draft, id: HostId) {
     let state = draft.state();
     let Some(host) = state.hosts.get(&id) else { return };
@@ -149,15 +148,15 @@ pub(super) fn lapsed(draft: &mut Draft, id: HostId) {
     }
 }
 
-/// It is known that the guests which `evidence` covers have ended. Instances of VMs that are on their way
-/// out are gone with a machine that is off; the others stay where they are: their disks may be good.
+/// Records that the guests covered by `evidence` have ended. If the machine is off, the rechecks that follow remove the
+/// instances of VMs that are being deleted. Other instances stay, because their disks may be intact.
 fn end(draft: &mut Draft, id: HostId, evidence: Evidence) {
     let Some(host) = draft.state().hosts.get(&id) else { return };
     let host = host.with(|machine| machine.ended = machine.ended.max(Some(evidence)));
     draft.put(host);
 }
 
-/// Guests have ended with their host, and with them what they were to migrations.
+/// Updates the migrations and rechecks the VMs of a host whose guests are known to have ended.
 pub(crate) fn guests_ended(draft: &mut Draft, id: HostId) {
     let Some(evidence) = draft.state().hosts.get(&id).and_then(|host| host.ended()) else { return };
     migration::host_ended(draft, id, evidence);

@@ -1,12 +1,11 @@
-//! The lease of a host: while it holds one, nobody else touches its instances.
+//! Host leases. While a node holds a host's lease, no other node acts on the host's instances.
 //!
-//! Leases live beside the hosts and not in their rows: a renewal every second must neither write a
-//! row nor wake a watcher.
+//! Leases are stored outside the host rows, so that the renewal every second neither writes a row nor wakes a watcher.
 //!
-//! A node that is to stop announces its absence: the lease lasts until that is over, and the host's silence means
-//! nothing until then. When the node is back, it ends the absence in three steps:
+//! A node that is about to stop announces its absence. The lease then lasts until the absence ends, even without
+//! renewals. When the node is back, it ends the absence in three steps:
 //!
-//! 1. It requests a new lease. The lease has a higher fence, inherits the absence, and does not count on a guard yet.
+//! 1. It requests a new lease. The lease has a higher fence, inherits the absence, and does not rely on a guard yet.
 //! 2. It passes the new lease to the guard, which replaces its deadline and refuses the old fence from then on.
 //! 3. It reports the guard under the new fence. Only this shortens the lease.
 
@@ -24,39 +23,39 @@ use crate::{
     rejected::{Reason, Rejected, Violation},
 };
 
-/// Time-bound ownership. Times are lease time, milliseconds.
+/// A node's time-limited ownership of a host. Times are lease time, milliseconds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Lease {
-    /// The revision of the grant; a later grant is higher.
+    /// The revision of the grant. A later grant has a higher fence.
     pub fence: Fence,
     /// The boot it was granted to.
     pub boot: BootId,
     /// When it was granted or last renewed.
     pub at_ms: u64,
-    /// How long it lasts from then. A renewal does not change it.
+    /// How long it lasts after `at_ms`. A renewal does not change this.
     pub ttl_ms: u64,
-    /// The last absence that was announced, until it is over.
+    /// The latest announced absence, until it has ended.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub absence: Option<Absence>,
 }
 
 /// An absence that the host's node announced before it stopped.
 ///
-/// The host's guard may have heard of it, and then lets guests execute until shortly before its end. So the lease does
-/// not end before that either, even if the node is back, announces a shorter absence, or gets a new lease in the same
-/// boot. It does once the node has reported the guard under such a new lease.
+/// The host's guard may know of the absence, and then lets guests run until shortly before its end. So the lease must
+/// not expire before that end, even if the node returns, announces a shorter absence, or gets a new lease in the same
+/// boot. It may expire earlier only after the node has reported the guard under such a new lease.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Absence {
     /// When it was announced.
     pub since_ms: u64,
-    /// The earliest end of the lease.
+    /// The earliest time at which the lease can expire.
     pub until_ms: u64,
 }
 
 impl Lease {
-    /// The lease of a host that is taken up. `before` is the one that it had, if it had one.
+    /// Creates a new lease. `before` is the host's previous lease, if any.
     pub(super) fn granted(
         fence: Fence,
         boot: BootId,
@@ -64,7 +63,7 @@ impl Lease {
         ttl_ms: u64,
         before: Option<&Lease>,
     ) -> Lease {
-        // What was told to a guard is forgotten when the machine boots, and no guest outlives that.
+        // A reboot clears the guard's deadline and ends all guests, so an absence is inherited only within one boot.
         let absence = before.filter(|before| before.boot == boot).and_then(|before| before.absence);
         Lease { fence, boot, at_ms, ttl_ms, absence }
     }
@@ -79,23 +78,23 @@ impl Lease {
         Lease { absence: Some(Absence { since_ms: now_ms, until_ms }), ..self.renewed(now_ms) }
     }
 
-    /// When it ends, unless it is renewed. This is never before a time that a guard got under its fence.
+    /// When it expires, unless it is renewed. This is never before a deadline that a guard received under its fence.
     #[must_use]
     pub fn ends_ms(&self) -> u64 {
         let absent_ms = self.absence.map_or(0, |absence| absence.until_ms);
         absent_ms.max(self.at_ms + self.ttl_ms)
     }
 
-    /// Whether it has lapsed at `now_ms`.
+    /// Whether it has expired at `now_ms`.
     #[must_use]
     pub fn is_lapsed(&self, now_ms: u64) -> bool {
         now_ms > self.ends_ms()
     }
 
-    /// Until when the host's node may be away, if it announced that and is not back.
+    /// The end of the announced absence, if the host's node has not returned yet.
     #[must_use]
     pub fn away_until_ms(&self, now_ms: u64) -> Option<u64> {
-        /// A renewal that was on its way when the absence was announced is no return.
+        /// A renewal this soon after the announcement may have been in flight, and does not show that the node is back.
         const ON_ITS_WAY_MS: u64 = 5_000;
         let absence = self.absence?;
         let is_back = self.at_ms > absence.since_ms + ON_ITS_WAY_MS;
@@ -104,7 +103,7 @@ impl Lease {
 }
 
 impl State {
-    /// For how long the node of a host may still be away, milliseconds, if it announced that and is not back.
+    /// The remaining time of an announced absence, milliseconds, if the host's node has not returned yet.
     #[must_use]
     pub fn away_for_ms(&self, host: HostId) -> Option<u64> {
         let until_ms = self.leases.get(&host)?.away_until_ms(self.now_ms)?;
@@ -130,7 +129,7 @@ impl State {
 }
 
 /// Ends an inherited absence. The node has just reported that the guard has the deadline of the current lease, or that
-/// there is no guard to count on.
+/// there is no guard to rely on.
 pub(super) fn end_absence(draft: &mut Draft, host: &Host) {
     let state = draft.state();
     if let Some(lease) = state.leases.get(&host.id).copied()
@@ -140,12 +139,12 @@ pub(super) fn end_absence(draft: &mut Draft, host: &Host) {
     }
 }
 
-/// Renews leases whose holder still holds them. A host that is left out must be taken up anew.
+/// Renews the leases that are still held with these fences. Any other host needs a new grant.
 pub(super) fn renew(draft: &mut Draft, rows: &[(HostId, Fence)]) -> Result<(), Rejected> {
     extend(draft, rows, Lease::renewed)
 }
 
-/// The node of these hosts will be away for a while. When their machine goes down, so do the guests.
+/// Records an announced absence for these hosts. `with_guests`: their machine shuts down, and the guests with it.
 pub(super) fn leave(
     draft: &mut Draft,
     rows: &[(HostId, Fence)],
@@ -167,7 +166,7 @@ pub(super) fn leave(
     Ok(())
 }
 
-/// Has leases last longer whose holder still holds them. The answer names the hosts of the others.
+/// Applies `longer` to the leases that are still held with these fences. The response lists the other hosts.
 fn extend(
     draft: &mut Draft,
     rows: &[(HostId, Fence)],
@@ -191,25 +190,26 @@ fn extend(
             }
         }
     }
-    // The answer is part of the history that nodes compare: protocol 4 has none.
+    // The response is part of the history that nodes compare, and protocol 4 has none.
     if !others.is_empty() && draft.state().has(Feature::RenewalResponses) {
         draft.reply_object(OTHERS, others);
     }
     Ok(())
 }
 
-/// Of what kind the object of an answer is that names hosts whose leases do not last longer.
+/// The object kind of a response that lists the hosts whose leases were not extended.
 const OTHERS: &str = "hosts that are not held";
 
-/// Whether a host's lease lasts longer, by the answer to [`HostCommand::Renew`](super::HostCommand::Renew) or
-/// [`HostCommand::Away`](super::HostCommand::Away), which named the host. Only a cluster that speaks protocol 5 says so.
+/// Whether a host's lease was extended, according to the response to a
+/// [`HostCommand::Renew`](super::HostCommand::Renew) or [`HostCommand::Away`](super::HostCommand::Away) that named the
+/// host. Before protocol 5 the response does not say, and this always returns true.
 #[must_use]
 pub fn is_extended(answer: &Outcome, host: HostId) -> bool {
     let host = host.to_string();
     answer.kind != OTHERS || !answer.object.split(' ').any(|other| other == host)
 }
 
-/// Takes note of hosts whose leases have lapsed, and of what that proves.
+/// Marks the hosts whose leases have expired as unreachable, and records any evidence that this gives.
 pub(crate) fn expire(draft: &mut Draft) {
     let state = draft.state();
     let lapsed: Vec<HostId> = state

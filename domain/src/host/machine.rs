@@ -1,4 +1,4 @@
-//! What a host has that is a machine of our own. Of a zone there is nothing of it.
+//! The fields of a host that is one of the cluster's own machines. Zones have none of them.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,30 +12,31 @@ use crate::{
 /// A machine that runs VMs.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Machine {
-    /// What it has.
+    /// Its total capacity.
     pub capacity: Capacity,
-    /// What is kept back for the machine itself.
+    /// The part that is reserved for the machine itself.
     pub reserved: Capacity,
     /// The boot the lease was granted to.
     pub boot: BootId,
-    /// Domains that are not ours, as its driver counted them; they are never touched.
+    /// The number of foreign VMs that its driver found. The cluster never touches them.
     pub foreign: u32,
-    /// The pools that it sees, by the names that it has for them.
+    /// The pools that it can access, by their names on this host.
     pub pools: BTreeMap<Name, PoolId>,
-    /// How full file systems are, as far as it has told.
+    /// The usage of its file systems, as last reported.
     pub space: Space,
-    /// The CPUs that it can give its guests.
+    /// The CPU models that it offers to guests.
     pub cpus: Cpus,
-    /// Whether it came back with less than is booked on it.
+    /// Set if its allocations exceeded its capacity, for example because it returned with less.
+    /// Each grant recomputes it.
     pub shrank: bool,
-    /// What ends its guests when it cannot renew its lease.
+    /// The mechanism that ends its guests when its lease is not renewed.
     pub fencing: Fencing,
-    /// How it is known that its guests have ended, when it is lost and that is known.
+    /// The proof that its guests have ended, if it is lost and there is any.
     pub ended: Option<Evidence>,
 }
 
 impl Machine {
-    /// One that is taken up, on which so much is used. `before` is what was known of it.
+    /// Builds the machine for a new lease. `used` is the capacity allocated on it, and `before` its previous state.
     pub(super) fn granted(grant: &Grant, used: Capacity, before: Option<&Machine>) -> Machine {
         let whole = grant.capacity.minus(grant.reserved);
         Machine {
@@ -47,7 +48,7 @@ impl Machine {
             space: before.map(|before| before.space.clone()).unwrap_or_default(),
             cpus: before.map(|before| before.cpus.clone()).unwrap_or_default(),
             shrank: !used.fits(whole, Capacity::default()),
-            // Its node tells as soon as it has seen it.
+            // The node reports the guard once it has verified it under the new lease.
             fencing: Fencing::None,
             ended: None,
         }
@@ -55,7 +56,7 @@ impl Machine {
 }
 
 impl Host {
-    /// The machine that it is, unless it is rented.
+    /// The host's machine. `None` for a zone.
     #[must_use]
     pub const fn machine(&self) -> Option<&Machine> {
         match &self.kind {
@@ -64,7 +65,7 @@ impl Host {
         }
     }
 
-    /// The same host with its machine changed. A zone stays as it is.
+    /// Returns a copy with `change` applied to its machine. A zone is returned unchanged.
     pub(crate) fn with(&self, change: impl FnOnce(&mut Machine)) -> Host {
         let mut host = self.clone();
         match &mut host.kind {
@@ -80,32 +81,32 @@ impl Host {
         self.machine().map(|machine| machine.boot)
     }
 
-    /// What ends its guests when it cannot renew its lease.
+    /// The mechanism that ends its guests when its lease is not renewed.
     #[must_use]
     pub fn fencing(&self) -> Fencing {
         self.machine().map(|machine| machine.fencing).unwrap_or_default()
     }
 
-    /// How it is known that its guests have ended, when it is lost and that is known.
+    /// The proof that its guests have ended, if it is lost and there is any.
     #[must_use]
     pub fn ended(&self) -> Option<Evidence> {
         self.machine().and_then(|machine| machine.ended)
     }
 
-    /// Whether it came back with less than is booked on it.
+    /// Whether it is marked as overbooked; see [`Machine::shrank`].
     #[must_use]
     pub fn shrank(&self) -> bool {
         self.machine().is_some_and(|machine| machine.shrank)
     }
 
-    /// The pools that it sees, by the names that it has for them.
+    /// The pools that it can access, by their names on this host.
     #[must_use]
     pub fn pools(&self) -> &BTreeMap<Name, PoolId> {
         static NONE: BTreeMap<Name, PoolId> = BTreeMap::new();
         self.machine().map_or(&NONE, |machine| &machine.pools)
     }
 
-    /// The CPUs that it can give its guests.
+    /// The CPU models that it offers to guests.
     #[must_use]
     pub fn cpus(&self) -> &Cpus {
         static UNKNOWN: Cpus = Cpus { own: String::new(), models: BTreeSet::new() };

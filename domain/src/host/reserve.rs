@@ -1,8 +1,8 @@
-//! Room that is kept for a lost host: VMs that may be made anew must fit on the hosts that are left.
+//! The failover reserve: if any one host is lost, its VMs that can fail over must fit on the remaining hosts.
 //!
-//! It is counted in sums over the hosts that are left, not by packing: a VM as large as a host may fit in the
-//! sum and on none of them. Zones are left out: what runs there is not lost with a host, and their room must not hide that
-//! the machines are full.
+//! This compares sums and does no bin packing, so a large VM may fit into the total free capacity but on no single
+//! host. Zones are excluded: their VMs are not lost with a host, and their unlimited capacity must not hide that the
+//! machines are full.
 
 use crate::{
     State,
@@ -11,19 +11,19 @@ use crate::{
     setting::Key,
 };
 
-/// What a host is in the count.
+/// One host's contribution to the reserve.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Share {
     /// The host.
     pub host: HostId,
-    /// What is free on it for VMs that come; nothing, when none may.
+    /// Its free capacity; zero if it takes no new instances.
     pub free: Capacity,
-    /// What those on it take that may be made anew.
+    /// The capacity allocated to its instances that can fail over.
     pub movable: Capacity,
 }
 
 impl Share {
-    /// That of a host on which so much is used; none of a zone.
+    /// Computes the share of a host on which `used` is allocated. `None` for a zone.
     #[must_use]
     pub fn of(state: &State, host: &Host, used: Capacity) -> Option<Share> {
         host.machine()?;
@@ -36,7 +36,7 @@ impl Share {
     }
 }
 
-/// The room that is left, as far as one lost host needs it.
+/// The free capacity of all machines, and how much the loss of each would need.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Reserve {
     shares: Vec<Share>,
@@ -44,7 +44,7 @@ pub struct Reserve {
 }
 
 impl Reserve {
-    /// Of these hosts; `None` when no room is kept.
+    /// Sums up the hosts' shares. `None` if the reserve is disabled.
     #[must_use]
     pub fn of(state: &State, shares: impl Iterator<Item = Share>) -> Option<Reserve> {
         if state.setting(Key::FailoverReserve) == 0 {
@@ -58,10 +58,10 @@ impl Reserve {
         Some(reserve)
     }
 
-    /// Whether there is still room for each host's VMs on the others when a VM of this size comes to `host`.
+    /// Whether each host's VMs could still fail over to the others after a VM of this size is placed on `host`.
     #[must_use]
     pub fn allows(&self, host: HostId, size: Capacity, movable: bool) -> bool {
-        // What goes to a zone takes no room of the machines.
+        // A VM in a zone takes no capacity from the machines.
         if !self.shares.iter().any(|share| share.host == host) {
             return true;
         }
@@ -80,7 +80,7 @@ impl Reserve {
 }
 
 impl State {
-    /// What the instances on `host` take that may be made anew elsewhere.
+    /// The capacity allocated to the instances on `host` that can fail over.
     #[must_use]
     pub fn movable_on(&self, host: HostId) -> Capacity {
         self.indexes.movable.of(&host)

@@ -1,4 +1,4 @@
-//! Whether instances come to a host and stay, and what follows when that changes.
+//! Opening, cordoning and draining hosts.
 
 use serde::{Deserialize, Serialize};
 
@@ -13,24 +13,24 @@ use crate::{
     variants::variants,
 };
 
-/// Whether instances may come to the host, and whether those on it are to leave.
+/// Whether a host accepts new instances, and whether its instances must leave.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[derive(strum::IntoStaticStr)]
 #[strum(serialize_all = "snake_case")]
 pub enum Schedule {
-    /// Instances come and stay.
+    /// It accepts new instances.
     #[default]
     Open,
-    /// None comes; those on it stay.
+    /// It accepts no new instances; existing ones stay.
     Cordoned,
-    /// None comes; those on it leave.
+    /// It accepts no new instances; existing ones are migrated away.
     Draining,
 }
 
 variants!(Schedule: as_str);
 
-/// Lets instances come again, and has those come back that left when the host was drained.
+/// Opens a host again, and migrates back the VMs that left when it was drained.
 pub(super) fn restore(
     draft: &mut Draft,
     id: HostId,
@@ -41,7 +41,7 @@ pub(super) fn restore(
         return Err(Rejected::new(Reason::TooLarge, "too many rows in one command"));
     }
     set(draft, id, Schedule::Open, None)?;
-    // What ends by that makes room.
+    // Apply the effects first: they end the drain and its queued migrations, which frees their slots.
     follow(draft);
     let host = draft.state().hosts.get(&id).ok_or_else(|| Rejected::not_found("host", id))?;
     let opened = operation::open_restore(draft, host, operation)?;
@@ -49,7 +49,7 @@ pub(super) fn restore(
     Ok(())
 }
 
-/// A drain that is called off lets those stay that have not begun to leave.
+/// Sets a host's schedule. If that cancels a drain, the VMs that have not begun to migrate stay.
 pub(super) fn set(
     draft: &mut Draft,
     id: HostId,
@@ -65,7 +65,7 @@ pub(super) fn set(
             draft.state().operations.get(drain).is_some_and(|drain| !drain.status.is_final())
         });
         match (under_way, operation) {
-            // It is under way.
+            // A drain is already in progress.
             (Some(drain), _) => draft.reply_operation(drain),
             (None, Some(operation)) => {
                 let opened = operation::open_drain(draft, &host, operation)?;
@@ -81,7 +81,8 @@ pub(super) fn set(
     Ok(())
 }
 
-/// What follows for the operations of a host. A drain ends when the host is empty, or is not to be.
+/// Updates a host's operations after its schedule has changed. A drain ends when the host is empty or no longer
+/// draining.
 pub(crate) fn scheduled(draft: &mut Draft, id: HostId) {
     let state = draft.state();
     if state.hosts.get(&id).is_some_and(|host| host.schedule == Schedule::Draining) {
@@ -103,7 +104,7 @@ pub(crate) fn scheduled(draft: &mut Draft, id: HostId) {
     }
 }
 
-/// Ends the drains of hosts that are empty; called as time passes.
+/// Ends the drains of empty hosts. Called at each tick.
 pub(crate) fn settle_drains(draft: &mut Draft) {
     let draining = draft.state().hosts.values().filter(|host| host.drain.is_some());
     for id in draining.map(|host| host.id).collect::<Vec<_>>() {

@@ -1,15 +1,15 @@
-//! What it means that no node renews a host's lease.
+//! The status of a host, and the consequences of an expired lease.
 //!
 //! | | a machine | a zone |
 //! |---|---|---|
-//! | is then | lost | unattended |
-//! | its guests | may have ended, or run on: that takes [`Evidence`](super::Evidence) | run on: they never ran on the node |
-//! | its VMs | unknown; may be started elsewhere | as they were last seen |
-//! | new VMs | none | may be placed there, and wait |
-//! | who drives it next | its own node | any node |
+//! | becomes | lost | unattended |
+//! | its guests | may still run, until there is [`Evidence`](super::Evidence) | keep running: they never ran on the node |
+//! | its VMs | are unknown; may fail over | keep their last observed state |
+//! | new VMs | are not placed there | may be placed there, and wait |
+//! | is driven next by | its own node | any node |
 //!
-//! Whoever wants to know something of a host asks it here, and compares no status: so the compiler names every question
-//! that a new status has to answer.
+//! Other code calls these methods and does not compare statuses, so the compiler finds every decision that a new status
+//! affects.
 
 use serde::{Deserialize, Serialize};
 
@@ -24,16 +24,16 @@ use crate::variants::variants;
 pub enum Status {
     /// A node holds its lease.
     Ready,
-    /// A machine whose lease lapsed: its instances are unknown, not dead.
+    /// A machine whose lease has expired. Its instances are unknown, not dead.
     Lost,
-    /// A zone whose lease lapsed: its instances run on, and nobody looks after them.
+    /// A zone whose lease has expired. Its instances keep running, but no node manages them.
     Unattended,
 }
 
 variants!(Status: as_str, ALL);
 
 impl Kind {
-    /// What a host of this kind is when its lease has lapsed.
+    /// The status of a host of this kind after its lease has expired.
     pub(super) const fn silent(&self) -> Status {
         match self {
             Kind::Machine(_) => Status::Lost,
@@ -43,7 +43,7 @@ impl Kind {
 }
 
 impl Host {
-    /// Whether a node drives it, so that something can be done there now.
+    /// Whether a node drives it, so that actions on it are possible now.
     #[must_use]
     pub const fn is_reachable(&self) -> bool {
         match self.status {
@@ -52,7 +52,7 @@ impl Host {
         }
     }
 
-    /// Whether what was last seen of its guests still holds.
+    /// Whether the last observed state of its guests can be relied on.
     #[must_use]
     pub const fn knows_its_guests(&self) -> bool {
         match self.status {

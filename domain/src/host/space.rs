@@ -1,7 +1,7 @@
-//! How full the file systems are on which disks lie, as hosts see them.
+//! The usage of the file systems that hold disks, as hosts report it.
 //!
-//! A host tells what is news, and in steps, so that a cluster in which nothing is written writes nothing either. A pool is
-//! seen by many hosts: the one that has told of it last has the word, and the others keep quiet while they see the same.
+//! A host reports only changes of at least one step, so an idle cluster writes nothing to the log. Many hosts see the
+//! same pool. The latest report counts, and the other hosts do not report while they see the same usage.
 
 use std::{collections::BTreeMap, sync::Arc};
 
@@ -15,13 +15,13 @@ use crate::{
     rejected::{Reason, Rejected},
 };
 
-/// A file system.
+/// The size and free space of a file system.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Room {
     /// Its size, MiB.
     pub size_mib: u64,
-    /// What is free of it, MiB.
+    /// Its free space, MiB.
     pub free_mib: u64,
 }
 
@@ -33,9 +33,9 @@ impl Room {
         used_mib.saturating_mul(100).checked_div(self.size_mib).unwrap_or_default()
     }
 
-    /// Whether it differs from what is known by a step or more.
+    /// Whether the size has changed from `known`, or the free space by at least one step.
     fn is_news(self, known: Option<Room>) -> bool {
-        /// In which a file system fills.
+        /// One step is the file system's size divided by this.
         const STEPS: u64 = 50;
         known.is_none_or(|known| {
             let moved_mib = self.free_mib.abs_diff(known.free_mib);
@@ -45,20 +45,20 @@ impl Room {
     }
 }
 
-/// What a host tells of file systems.
+/// A host's report about its file systems.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Space {
-    /// The one with the disks that lie on the host itself.
+    /// The file system that holds the host's local disks.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub disk: Option<Room>,
-    /// The pools that it sees.
+    /// The file systems of its pools.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub pools: BTreeMap<PoolId, Room>,
 }
 
 impl Space {
-    /// Whether it says nothing.
+    /// Whether it lists no file system.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         *self == Space::default()
@@ -66,7 +66,7 @@ impl Space {
 }
 
 impl Host {
-    /// What it has told of file systems.
+    /// The host's reported file systems. `None` for a zone.
     #[must_use]
     pub fn space(&self) -> Option<&Space> {
         self.machine().map(|machine| &machine.space)
@@ -86,13 +86,13 @@ impl Host {
 }
 
 impl State {
-    /// How full a pool is, as the host says that has told of it last.
+    /// A pool's size and free space, from the latest report of any host.
     #[must_use]
     pub fn room_in(&self, pool: PoolId) -> Option<Room> {
         self.hosts.values().find_map(|host| host.space()?.pools.get(&pool).copied())
     }
 
-    /// What is news of what a host sees.
+    /// Returns the part of `seen` that differs enough from the state to be reported.
     #[must_use]
     pub fn news_of_space(&self, host: &Host, seen: Space) -> Space {
         let known = host.space().and_then(|space| space.disk);
@@ -101,7 +101,7 @@ impl State {
     }
 }
 
-/// A host has told of these file systems.
+/// Records a host's report. It replaces other hosts' reports about the same pools.
 pub(super) fn note(draft: &mut Draft, host: Host, told: Space) -> Result<(), Rejected> {
     if told.pools.len() > limit::HOST_POOLS_MAX {
         let message = format!("a host can have at most {} pools", limit::HOST_POOLS_MAX);

@@ -1,7 +1,7 @@
-//! VMs that look otherwise because their host is lost, or is heard of again.
+//! Events for VMs whose status changed because their host became unreachable or reachable again.
 //!
-//! Nothing changes in their rows, so no event would have them. They are told as they are, with the ticks that follow: a
-//! host may have thousands, and a watcher gets what one entry changed in one message.
+//! Their rows do not change, so no event would otherwise contain them. They are spread over the following ticks,
+//! because a host may have thousands, and a watcher receives each entry's changes in one message.
 
 use crate::{
     Draft, Feature,
@@ -9,10 +9,10 @@ use crate::{
     instance::Role,
 };
 
-/// About how many bytes of VMs an entry tells.
+/// Approximate limit on the bytes of VMs that one entry's event carries.
 const BYTES_MAX: usize = 512 * 1024;
 
-/// The VMs of a host are to be told.
+/// Queues pending events for the VMs of a host.
 pub(super) fn note(draft: &mut Draft, host: HostId) {
     let state = draft.state();
     if !state.has(Feature::ReachabilityEvents) {
@@ -23,7 +23,7 @@ pub(super) fn note(draft: &mut Draft, host: HostId) {
     draft.will_tell(vms);
 }
 
-/// Tells as many as one message has room for.
+/// Adds as many pending VMs to this entry's event as fit into one message.
 pub(crate) fn tell(draft: &mut Draft) {
     let mut bytes = 0;
     while bytes < BYTES_MAX

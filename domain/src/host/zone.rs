@@ -1,4 +1,4 @@
-//! What a host has that is a zone of a provider, in which machines are rented.
+//! The fields of a host that is a provider's zone, in which machines are rented.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -18,7 +18,7 @@ use crate::{
     provider::NewZone,
 };
 
-/// The smallest place that a provider lets one choose.
+/// The smallest location that a provider lets customers choose.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Zone {
@@ -28,21 +28,21 @@ pub struct Zone {
     pub region: String,
     /// The provider's name for it.
     pub zone: String,
-    /// Machines there that are not ours, as its driver counted them; they are never touched.
+    /// The number of foreign machines that its driver found. The cluster never touches them.
     #[serde(default)]
     pub foreign: u32,
-    /// Machine types that the provider was out of.
+    /// The machine types that the provider recently refused.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub closed: BTreeMap<String, Closed>,
 }
 
-/// A machine type that the provider was out of.
+/// The back-off for a machine type that the provider refused.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Closed {
-    /// When it may be asked for again, lease time, milliseconds.
+    /// Earliest retry: lease time, milliseconds.
     pub until_ms: u64,
-    /// How often in a row it was refused.
+    /// The number of consecutive refusals.
     pub times: u32,
     /// The provider's last refusal. Empty before protocol 6.
     #[serde(default, skip_serializing_if = "String::is_empty")]
@@ -72,7 +72,7 @@ pub(crate) struct Refusal {
 }
 
 impl Zone {
-    /// Whether a machine type is not to be asked for yet.
+    /// Whether a machine type is still in its back-off.
     #[must_use]
     pub fn is_closed(&self, machine: &str, now_ms: u64) -> bool {
         let mut entries = [machine, ALL_TYPES].into_iter().filter_map(|key| self.closed.get(key));
@@ -88,7 +88,7 @@ impl Zone {
 }
 
 impl Host {
-    /// The zone that it is, unless it is a machine.
+    /// The host's zone. `None` for a machine.
     #[must_use]
     pub const fn zone(&self) -> Option<&Zone> {
         match &self.kind {
@@ -99,8 +99,8 @@ impl Host {
 }
 
 impl State {
-    /// The VMs whose machines or disks may be on a host. In a zone those are the VMs of its whole region: a cloud's operator
-    /// may move machines to another zone.
+    /// Returns the VMs whose machines or disks may be on a host. For a zone these are the VMs of its whole region,
+    /// because a cloud's operator may move machines to another zone.
     #[must_use]
     pub fn vms_around(&self, id: HostId) -> BTreeSet<VmId> {
         fn region(host: &Host) -> Option<(ProviderId, &str)> {
@@ -113,7 +113,7 @@ impl State {
     }
 }
 
-/// Makes hosts of the zones of a new provider. Any node may drive them.
+/// Creates a host for each zone of a new provider. Any node may drive them.
 pub(crate) fn add_zones(
     draft: &mut Draft,
     provider: ProviderId,
@@ -133,7 +133,7 @@ pub(crate) fn add_zones(
             name: new.name,
             node: 0,
             driver: driver.clone(),
-            // No cloud can do any of it; the driver says so too, but only once a node drives the zone.
+            // No cloud driver has any capability. The driver reports that too, but only once a node drives the zone.
             lacks: Capability::ALL.into(),
             status: Status::Unattended,
             fence: draft.revision(),
@@ -147,8 +147,8 @@ pub(crate) fn add_zones(
     }
 }
 
-/// The zones of a provider that was deleted are no hosts any more. Instances there are of VMs that are being deleted,
-/// which ends with that.
+/// Deletes the zones of a deleted provider. Any instances left there belong to VMs that are being deleted; removing
+/// them completes those deletions.
 pub(crate) fn remove_zones(draft: &mut Draft, zones: Vec<HostId>) {
     for zone in zones {
         let left: Vec<_> = draft.state().instances_on(zone).map(|instance| instance.id).collect();
@@ -159,7 +159,7 @@ pub(crate) fn remove_zones(draft: &mut Draft, zones: Vec<HostId>) {
     }
 }
 
-/// A provider was out of a machine type: it is not asked for it again for a while, which grows.
+/// Closes a machine type that the provider refused, with exponential back-off.
 pub(crate) fn close(draft: &mut Draft, id: HostId, refusal: Refusal) {
     let Some(host) = draft.state().hosts.get(&id) else { return };
     let (mut host, now_ms) = (Host::clone(host), draft.state().now_ms);
@@ -177,7 +177,7 @@ pub(crate) fn close(draft: &mut Draft, id: HostId, refusal: Refusal) {
     } else {
         String::new()
     };
-    // Of those that are open again only what was refused lately matters.
+    // Keep expired entries only while they are recent enough to lengthen the next back-off.
     zone.closed.retain(|_, closed| closed.until_ms + limit::CLOSED_MS_MAX > now_ms);
     zone.closed.insert(machine, Closed { until_ms, times: before + 1, why });
     draft.put(host);

@@ -1,4 +1,4 @@
-//! What may be asked of images.
+//! Commands for images.
 
 use serde::{Deserialize, Serialize};
 
@@ -13,11 +13,11 @@ use crate::{
     table::Resource,
 };
 
-/// What may be asked of images.
+/// A command for images.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub enum ImageCommand {
-    /// Make an image known.
+    /// Registers an image.
     Create {
         /// The new image's id.
         image: ImageId,
@@ -36,19 +36,19 @@ pub enum ImageCommand {
         /// The node that holds the files; needed when there are any.
         holder: Option<NodeId>,
     },
-    /// A node has a copy.
+    /// Reports that the proposing node has a copy of the files.
     Held {
         /// The image.
         image: ImageId,
     },
-    /// A node that has the file has looked how large the disk of an image is that has no size yet.
+    /// Reports the disk size of an image that has none yet, as measured by a node that has the file.
     Measured {
         /// The image.
         image: ImageId,
         /// See [`Image::disk_mib`].
         disk_mib: u32,
     },
-    /// Forget an image that no VM uses.
+    /// Deletes an image that no VM uses.
     Delete {
         /// The image.
         image: ImageId,
@@ -72,7 +72,7 @@ impl ResourceCommand for ImageCommand {
         match self {
             ImageCommand::Create { project: Some(project), .. } => About::project(project),
             ImageCommand::Delete { image } => match state.images.get(image) {
-                // All know of it.
+                // Every project can see a shared image, so the error need not hide that it exists.
                 Some(row) if row.project.is_none() => About::Cluster,
                 row => About::object(Image::KIND, image, row.and_then(|row| row.project())),
             },

@@ -1,18 +1,18 @@
-//! What a file is, by how it begins: a file that is no disk must not become an image, since nobody would notice before
-//! a guest fails to boot from it.
+//! Detects a file's type from its first bytes. A file that is not a disk must be refused at import, or the mistake
+//! would show only when a guest fails to boot.
 
 use super::Part;
 use crate::limit;
 
-/// Bytes from the beginning that tell. The mark of a CD lies farthest behind.
+/// The number of leading bytes needed for detection. The signature of a CD has the highest offset.
 pub const HEAD_BYTES: usize = (32 << 10) + 6;
 
-/// What a file is.
+/// The detected type of a file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Content {
     /// A disk in qcow2 format.
     Qcow2,
-    /// A disk as a machine sees it, with a boot sector.
+    /// A raw disk with a boot sector.
     Disk,
     /// A Linux kernel.
     Kernel,
@@ -21,20 +21,20 @@ pub enum Content {
         /// Whether it has a boot sector.
         boots_as_disk: bool,
     },
-    /// Something that is packed, in a way that the CLI unpacks.
+    /// A compressed file that the CLI can decompress.
     Packed(Packing),
-    /// What no guest boots from.
+    /// A known format that no guest can boot from.
     Other {
-        /// What it is, to follow "is".
+        /// Its description, worded to follow "is".
         what: &'static str,
         /// What to do; `FILE` stands for its name.
         remedy: &'static str,
     },
-    /// None of these. A raw disk without a boot sector is as good as any other bytes.
+    /// None of these. A raw disk without a boot sector cannot be distinguished from arbitrary bytes.
     Unknown,
 }
 
-/// How a file is packed.
+/// A compression format.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Packing {
     /// gzip.
@@ -59,7 +59,7 @@ const fn foreign(what: &'static str) -> Content {
     Content::Other { what, remedy: CONVERT }
 }
 
-/// Marks, and where they lie.
+/// File signatures: offset, bytes and the type that they indicate.
 const MARKS: &[(usize, &[u8], Content)] = &[
     (0, b"QFI\xfb", Content::Qcow2),
     (0, b"\x1f\x8b\x08", Content::Packed(Packing::Gzip)),
@@ -111,7 +111,7 @@ const MARKS: &[(usize, &[u8], Content)] = &[
 ];
 
 impl Content {
-    /// What a file is that begins like this, with [`HEAD_BYTES`] if it has so many.
+    /// Detects the type from a file's first [`HEAD_BYTES`], or from the whole file if it is shorter.
     #[must_use]
     pub fn of(head: &[u8]) -> Content {
         let has =
@@ -132,7 +132,7 @@ impl Content {
         }
     }
 
-    /// What it is, to follow "is", and what to do instead.
+    /// Returns the description, worded to follow "is", and the remedy.
     const fn words(self) -> (&'static str, &'static str) {
         match self {
             Content::Qcow2 => ("a qcow2 disk", "import it as qcow2"),
@@ -165,10 +165,10 @@ impl Content {
         Err(format!("is {what}; {remedy}"))
     }
 
-    /// Which disk it is.
+    /// Returns the disk format.
     ///
     /// # Errors
-    /// What it is instead and what to do, to follow the file's name.
+    /// If the file is not a disk. The message has its type and a remedy, and is worded to follow the file's name.
     pub fn disk(self) -> Result<Part, String> {
         match self {
             Content::Qcow2 => Ok(Part::Qcow2),
@@ -182,17 +182,17 @@ impl Content {
     }
 }
 
-/// An error page and a list of sums are texts; how a disk begins is none.
+/// Whether the file begins with text, as an error page or a list of checksums does, but no disk.
 fn is_text(head: &[u8]) -> bool {
     let begin = &head[..head.len().min(512)];
     let is_sign = |byte: &u8| !byte.is_ascii_control() || matches!(byte, b'\t' | b'\n' | b'\r');
-    // The last letter may be cut.
+    // The last character may be truncated.
     let is_utf8 =
         std::str::from_utf8(begin).map_or_else(|error| error.error_len().is_none(), |_| true);
     is_utf8 && begin.iter().all(is_sign)
 }
 
-/// Whether a text begins as web pages do.
+/// Whether the text begins like an HTML page.
 fn is_page(text: &[u8]) -> bool {
     let text = text.strip_prefix(b"\xef\xbb\xbf").unwrap_or(text).trim_ascii_start();
     let begins =
@@ -200,11 +200,11 @@ fn is_page(text: &[u8]) -> bool {
     begins(b"<!doctype html") || begins(b"<html")
 }
 
-/// Looks whether a file is what it is said to be, by how it begins. The answer is the size of the disk that it brings,
-/// MiB; 0 when it brings none.
+/// Checks a file's first bytes against its declared format. Returns the virtual size of its disk, MiB, or 0 if it is
+/// not a disk.
 ///
 /// # Errors
-/// What it is instead and what to do, to follow the file's name.
+/// If the format differs, or the disk is unusable or too large. The message is worded to follow the file's name.
 pub fn check(part: Part, head: &[u8], size_bytes: u64) -> Result<u32, String> {
     let content = Content::of(head);
     let disk_bytes = match (part, content) {
@@ -212,7 +212,7 @@ pub fn check(part: Part, head: &[u8], size_bytes: u64) -> Result<u32, String> {
         (Part::Raw, Content::Disk | Content::Unknown | Content::Cd { boots_as_disk: true }) => {
             size_bytes
         }
-        // A kernel may be packed, and an initial file system may be anything.
+        // A kernel may be compressed, and an initrd may have any format.
         (
             Part::Kernel | Part::Initrd,
             Content::Kernel | Content::Packed(_) | Content::Disk | Content::Unknown,
@@ -229,8 +229,8 @@ pub fn check(part: Part, head: &[u8], size_bytes: u64) -> Result<u32, String> {
     Ok(disk_mib)
 }
 
-/// The size of the disk in a qcow2 file, bytes. A file that names another one is refused: whoever opens it opens that
-/// file too, and the guest reads it.
+/// Returns the virtual size of a qcow2 disk, bytes. A file that refers to another file is refused: the hypervisor would
+/// open that file on the host too, and the guest could read it.
 fn qcow2(head: &[u8]) -> Result<u64, String> {
     const EXTERNAL_DATA: u64 = 1 << 2;
     let number = |at: usize, bytes: usize| -> Option<u64> {
@@ -255,7 +255,7 @@ fn qcow2(head: &[u8]) -> Result<u64, String> {
 mod tests {
     use super::*;
 
-    /// Zeros with marks in them.
+    /// Builds a header of zeros with these signatures.
     fn head(marks: &[(usize, &[u8])]) -> Vec<u8> {
         let mut head = vec![0; HEAD_BYTES];
         for (at, mark) in marks {
@@ -270,7 +270,7 @@ mod tests {
     }
 
     #[test]
-    fn files_are_what_they_are_said_to_be() {
+    fn content_must_match_the_declared_format() {
         const SIZE: u64 = 5 << 20;
         use Part::{Initrd, Kernel, Qcow2, Raw};
         let boots: &[(usize, &[u8])] = &[(510, b"\x55\xaa")];
@@ -331,7 +331,7 @@ mod tests {
     }
 
     #[test]
-    fn a_disk_is_told_from_what_is_none() {
+    fn disks_are_distinguished_from_other_files() {
         let cd: &[(usize, &[u8])] = &[(32_769, b"CD001"), (510, b"\x55\xaa")];
         let table = [
             (disk(3, 0, 0), Ok(Part::Qcow2)),

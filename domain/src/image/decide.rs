@@ -1,4 +1,4 @@
-//! The rules of images.
+//! Handlers of the image commands.
 
 use super::{Image, ImageCommand, Part, size};
 use crate::{
@@ -12,7 +12,6 @@ use crate::{
     table::Resource,
 };
 
-/// Decides about images.
 pub(super) fn decide(draft: &mut Draft, command: ImageCommand) -> Result<(), Rejected> {
     match command {
         ImageCommand::Create { image, name, project, files, disk_mib, origin, holder } => {

@@ -1,9 +1,8 @@
-//! The size of the disk that an image brings. VMs that leave the size of their root disk to the image take so much of
-//! their hosts.
+//! The size of an image's disk. It is allocated on the host for each VM that does not set a root disk size.
 //!
-//! Images of protocol 4 have no size; a node that has the file measures it. By then the VMs of the image have their
-//! disks, so that they are counted where they are, however little is free there: nothing is held up that runs or is to
-//! start again, and nothing comes to a host that has promised its disk already.
+//! Images of protocol 4 have no size, so a node that has the file measures it. The image's VMs already have their disks
+//! by then, so the size is allocated on their current hosts even if that overbooks them. Existing VMs can still run and
+//! restart, but an overbooked host gets no new ones.
 
 use std::sync::Arc;
 
@@ -21,8 +20,8 @@ use crate::{
     vm::Vm,
 };
 
-/// VMs that are counted in one entry. The image has no size before all of them are, so that whoever measures it goes
-/// on.
+/// VMs that one entry updates. The image gets its size only with the last of them, so the node keeps reporting it until
+/// then.
 const AT_A_TIME: usize = 256;
 
 impl State {
@@ -48,13 +47,13 @@ pub(super) fn measured(draft: &mut Draft, id: ImageId, disk_mib: u32) -> Result<
     Ok(())
 }
 
-/// The VMs with the image's disk that have not booked it.
+/// The VMs that use the image's disk but have no allocation for it yet.
 fn uncounted(state: &State, image: ImageId) -> impl Iterator<Item = &Arc<Vm>> {
     let vms = state.vms_of(image).filter_map(|vm| state.vms.get(&vm));
     vms.filter(|vm| vm.spec.has_disk_of_image() && vm.image_disk_mib == 0)
 }
 
-/// Has VMs book the image's disk, a bounded number at a time.
+/// Allocates the image's disk for the next batch of VMs.
 pub(crate) fn count(draft: &mut Draft, image: ImageId, disk_mib: u32) {
     let vms = uncounted(draft.state(), image).take(AT_A_TIME);
     for vm in vms.cloned().collect::<Vec<_>>() {
@@ -62,7 +61,7 @@ pub(crate) fn count(draft: &mut Draft, image: ImageId, disk_mib: u32) {
     }
 }
 
-/// Books the disk of a VM wherever it has an instance, or in its pool.
+/// Allocates a VM's image disk on each host where it has an instance, or in its pool.
 fn count_for(draft: &mut Draft, vm: Vm) {
     let state = draft.state();
     let disk = Capacity { disk_mib: vm.image_disk_mib.into(), ..Capacity::default() };

@@ -1,4 +1,4 @@
-//! Where a guest is reached, as its host has found out.
+//! The IP addresses of guests, as their hosts report them.
 
 use std::net::IpAddr;
 
@@ -11,19 +11,19 @@ use crate::{
     limit,
 };
 
-/// The IP addresses of a guest's network cards.
+/// A host's report of the IP addresses of a guest's NICs.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Reached {
     /// The instance.
     pub instance: InstanceId,
-    /// The fence under which it was asked.
+    /// The instance's fence when the addresses were read.
     pub fence: Fence,
-    /// The addresses; more than [`ADDRESSES_MAX`](limit::ADDRESSES_MAX) are left out.
+    /// Only the first [`ADDRESSES_MAX`](limit::ADDRESSES_MAX) are kept.
     pub addresses: Vec<IpAddr>,
 }
 
-/// Notes them, unless a stale owner tells them or the guest has ended.
+/// Records the addresses, unless the report is stale or the guest has ended.
 pub(super) fn note(draft: &mut Draft, node: NodeId, mut row: Reached) {
     let Some(instance) = draft.state().instances.get(&row.instance).cloned() else { return };
     row.addresses.truncate(limit::ADDRESSES_MAX);
@@ -37,7 +37,7 @@ pub(super) fn note(draft: &mut Draft, node: NodeId, mut row: Reached) {
 }
 
 impl Phase {
-    /// Whether there is a guest with its memory.
+    /// Whether a guest is in memory: running or paused.
     #[must_use]
     pub const fn executes(self) -> bool {
         matches!(self, Phase::Running | Phase::Paused)

@@ -1,4 +1,4 @@
-//! What may be asked of, and told about, instances.
+//! Commands that place or move instances, and nodes' reports about them.
 
 use serde::{Deserialize, Serialize};
 
@@ -10,23 +10,23 @@ use crate::{
     resource::{Facts, ResourceCommand},
 };
 
-/// What may be asked of, and told about, instances.
+/// A command for instances. Each is a batch: items that no longer apply are skipped, and the others take effect.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub enum InstanceCommand {
-    /// Put VMs on hosts, as a plan proposes. Rows that no longer fit are left out, the rest stand.
+    /// Places VMs on hosts, as the planner proposes.
     Place(Vec<Place>),
-    /// Give migrations that wait their targets, as a plan proposes. The same holds.
+    /// Assigns targets to waiting migrations, as the planner proposes.
     Reserve(Vec<Place>),
-    /// Have VMs of lost hosts start elsewhere, each by the operation named. The same holds.
+    /// Fails over VMs of lost hosts, each with the given operation id.
     Relocate(Vec<(VmId, OperationId)>),
-    /// Have guests leave hosts that are being drained, each by the operation named. The same holds.
+    /// Migrates VMs off draining hosts, each with the given operation id.
     Evacuate(Vec<(VmId, OperationId)>),
-    /// What a node's drivers saw. Rows of a stale owner are left out, the rest stand.
+    /// Reports the states that a node's drivers observed.
     Report(Vec<Report>),
-    /// Where a node's guests are reached. The same holds.
+    /// Reports the IP addresses of a node's guests.
     Reached(Vec<Reached>),
-    /// Instances that hosts found after a restore, and that the state has on other hosts. The same holds. Since protocol 6.
+    /// Reports instances that hosts found after a restore, and that the state has on other hosts. Since protocol 6.
     Found(Vec<Found>),
 }
 

@@ -1,4 +1,4 @@
-//! The rules of instances.
+//! Handlers of the instance commands.
 
 use super::{InstanceCommand, address, placement, report, stray};
 use crate::{
@@ -9,7 +9,6 @@ use crate::{
     rejected::{Reason, Rejected},
 };
 
-/// Decides about instances.
 pub(super) fn decide(draft: &mut Draft, command: InstanceCommand) -> Result<(), Rejected> {
     let Principal::Node(node) = *draft.principal() else {
         return Err(Rejected::new(
@@ -54,7 +53,7 @@ pub(super) fn decide(draft: &mut Draft, command: InstanceCommand) -> Result<(), 
     Ok(())
 }
 
-/// Takes row after row, each with all that follows from it.
+/// Applies the items one by one, each with all its effects and rechecks.
 fn each<T>(draft: &mut Draft, rows: Vec<T>, mut take: impl FnMut(&mut Draft, T)) {
     for row in rows {
         take(draft, row);

@@ -1,4 +1,4 @@
-//! What a host is to do next with an instance: one pure table. Actors only execute it.
+//! Decides a host's next action on an instance, as a pure function of the state. Actors only execute the action.
 
 use super::{Instance, Phase, Role};
 use crate::{
@@ -10,55 +10,55 @@ use crate::{
     vm::{Desired, Vm},
 };
 
-/// The next thing to do with an instance.
+/// A host's next action on an instance.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Action {
     /// Nothing to do.
     Rest,
     /// Nothing to do before this lease time, milliseconds.
     Wait(u64),
-    /// Make the instance: disks, definition.
+    /// Create the instance's disks and definition.
     Prepare,
     /// Start the guest with the VM's newest spec.
     Start,
-    /// Ask the guest to shut down, again and again. Once it has been asked for the grace period, cut its power.
+    /// Ask the guest repeatedly to shut down. After the grace period, cut its power.
     Shutdown {
-        /// Lease time since when that is wanted, milliseconds: another wish has a grace period of its own.
+        /// When the shutdown was requested: lease time, milliseconds. Each new request has its own grace period.
         since_ms: u64,
-        /// The grace period, milliseconds. It begins when the guest is asked first.
+        /// The grace period, milliseconds. It begins when the guest is first asked.
         grace_ms: u64,
     },
     /// Cut the guest's power.
     Kill,
     /// Restart the guest within its instance.
     Reboot,
-    /// Let the guest stand still.
+    /// Pause the guest in memory.
     Pause,
-    /// Let the guest go on.
+    /// Resume the paused guest.
     Resume,
     /// End the guest, remove the instance and its disks.
     Release,
-    /// End the guest and remove the instance, but keep its disks for people.
+    /// End the guest and remove the instance, but keep its disks as orphaned disks.
     SetAside,
-    /// Make ready to receive the guest.
+    /// Prepare to receive a migrating guest.
     Receive,
-    /// Observe what is there, and report it.
+    /// Observe the instance and report its state.
     Observe,
-    /// Send the guest to the VM's incoming instance; also goes on with what was begun.
+    /// Send the guest to the VM's incoming instance, or continue sending it.
     Send,
-    /// End the sending, for good.
+    /// Abort the sending permanently.
     Abort,
-    /// See whether the guest works.
+    /// Check that the migrated guest works.
     Validate,
-    /// Bring disks and cards in line with what the VM is to have.
+    /// Reconcile the disks and NICs with the VM's desired state.
     Reconfigure,
 }
 
 impl State {
-    /// What `instance`'s host is to do with it now.
+    /// Returns the action that the host of `instance` should take now.
     #[must_use]
     pub fn next_action(&self, instance: &Instance) -> Action {
-        // Without its lease a host may be one of two that believe they own the instance.
+        // Without its lease, a host must not act: another host may own the VM by now.
         if !self.is_reachable(instance) {
             return Action::Rest;
         }
@@ -73,12 +73,13 @@ impl State {
         match instance.role {
             Role::Active => {}
             Role::Incoming => return self.next_for_incoming(instance),
-            // The source's disks are kept until the guest was seen to work elsewhere, or that which
-            // brought them there is ended.
+            // Keep the source's disks until the guest has been validated on the target, or the helper guest of a
+            // stopped VM has been killed there.
             Role::Retiring if self.validates(instance.vm) || self.has_arrived(instance.vm) => {
                 return Action::Rest;
             }
-            // They may be all that is left of the VM. Its host hears of nothing when the other one is back.
+            // The source's disks may be all that is left of the VM. Poll, because this host gets no event when the
+            // other one returns.
             Role::Retiring if instance.phase == Phase::Yielded && self.is_lost(instance.vm) => {
                 return Action::Wait(self.now_ms + limit::LOOK_OVER_MS / 10);
             }
@@ -87,7 +88,7 @@ impl State {
         if let Some(action) = self.next_for_migrating(instance) {
             return action;
         }
-        // A guest that crashed is started again without a turn: that is no operation.
+        // Restarting a crashed guest is not an operation, so it needs no worker.
         let again = vm.restarts.not_before_ms > 0 && instance.phase.is_at_rest();
         if self.awaits_worker(vm) && !again {
             return Action::Rest;
@@ -97,7 +98,7 @@ impl State {
         }
         let lags = instance.changes < vm.changes;
         if lags && vm.rollback.is_some() && instance.phase.executes() {
-            // What it writes from now on is given up.
+            // The rollback would discard anything that the guest writes from now on.
             return Action::Kill;
         }
         let next = self.next_for_active(instance, vm);
@@ -108,17 +109,17 @@ impl State {
         if changes { Action::Reconfigure } else { next }
     }
 
-    /// What the VM's wish asks of its active instance.
+    /// Returns the action that brings the active instance towards the VM's desired state.
     fn next_for_active(&self, instance: &Instance, vm: &Vm) -> Action {
         match (instance.phase, vm.desired) {
             (Phase::Failed | Phase::Yielded, _) => Action::Rest,
-            // It brought the disks of a VM that is stopped, and has never executed.
+            // This helper guest only carried the disks of a stopped VM, and has never executed.
             (Phase::Arrived, _) => Action::Kill,
             (Phase::Reserved, _) => Action::Prepare,
             (Phase::Ready | Phase::Stopped, Desired::Running | Desired::Paused) => {
                 match vm.restarts.not_before_ms {
                     not_before if not_before > self.now_ms => Action::Wait(not_before),
-                    // Its host hears of nothing when the other instance goes.
+                    // Poll, because this host gets no event when the other instance is removed.
                     _ if vm.pool.is_some() && self.may_write_elsewhere(vm.id) => {
                         Action::Wait(self.now_ms + limit::LOOK_OVER_MS / 10)
                     }
@@ -140,7 +141,7 @@ impl State {
             (Phase::Running, Desired::Paused) => Action::Pause,
             (Phase::Paused, Desired::Running) => self.resume_by(vm, u64::MAX),
             (Phase::Running, Desired::Stopped) => self.shut_down(vm),
-            // It cannot answer; it is resumed so that it may shut down in order.
+            // A paused guest cannot react, so resume it to let it shut down cleanly.
             (Phase::Paused, Desired::Stopped) => {
                 let until_ms = stopping_since_ms(vm) + self.setting(Key::StopGraceMs);
                 if self.now_ms >= until_ms { Action::Kill } else { self.resume_by(vm, until_ms) }
@@ -156,8 +157,7 @@ impl State {
         }
     }
 
-    /// Lets a paused guest go on. One that its hypervisor halts again and again is resumed after pauses that grow, and
-    /// looked at again at `until_ms`.
+    /// Resumes a paused guest, with growing delays if its hypervisor keeps pausing it. Never waits past `until_ms`.
     fn resume_by(&self, vm: &Vm, until_ms: u64) -> Action {
         let not_before_ms = vm.restarts.not_before_ms;
         if not_before_ms > self.now_ms {
@@ -167,7 +167,8 @@ impl State {
         }
     }
 
-    /// Whether the VM's operation waits for its turn. A migration's instances tell themselves.
+    /// Whether the VM's operation is waiting for a worker. Migrations are excluded: their instances show whether they
+    /// have begun.
     fn awaits_worker(&self, vm: &Vm) -> bool {
         let operation = vm.operation.and_then(|id| self.operations.get(&id));
         operation.is_some_and(|operation| {
@@ -179,7 +180,7 @@ impl State {
         self.migration_of(vm).is_some_and(|(_, migration)| migration.step == Step::Validate)
     }
 
-    /// Whether a guest of the VM that is given up may still execute, and write to the disks in its pool.
+    /// Whether the guest of the VM's other instance may still execute, and so write to the disks in its pool.
     pub(crate) fn may_write_elsewhere(&self, vm: VmId) -> bool {
         self.spare_of(vm).is_some_and(|spare| {
             let host = self.hosts.get(&spare.host);
@@ -192,7 +193,7 @@ impl State {
         })
     }
 
-    /// Whether nobody knows what has become of the VM's active instance. Protocol 4 does not ask.
+    /// Whether the VM's active instance is on a lost host. Always false in protocol 4.
     fn is_lost(&self, vm: VmId) -> bool {
         self.has(Feature::KeptSources)
             && self.instance_of(vm).is_some_and(|active| !self.is_known(active))
@@ -208,7 +209,7 @@ impl State {
         match instance.phase {
             Phase::Reserved => Action::Receive,
             Phase::Ready if source_ended => Action::Observe,
-            // Somebody saw that it is ready, but where it can be sent was not told.
+            // The instance was observed as ready, but its address for the source has not been reported.
             Phase::Ready if instance.landing.is_none() => Action::Receive,
             Phase::Ready
             | Phase::Arrived
@@ -220,7 +221,7 @@ impl State {
         }
     }
 
-    /// What a migration wants of the VM's active instance, where it wants something.
+    /// Returns the action that a migration requires of the VM's active instance, if any.
     fn next_for_migrating(&self, instance: &Instance) -> Option<Action> {
         let (operation, migration) = self.migration_of(instance.vm)?;
         let unwinding = operation.status == Status::Unwinding;
@@ -228,8 +229,8 @@ impl State {
         match (migration.step, instance.phase) {
             (Step::Copy, Phase::Yielded) => Some(Action::Rest),
             (Step::Copy, _) if incoming && unwinding => Some(Action::Abort),
-            // A guest that stands still here may be running nowhere or be about to run elsewhere: it
-            // is not resumed before the target is given up.
+            // A guest that is paused here may be running nowhere, or be about to run on the target. It must not be
+            // resumed before the target is abandoned.
             (Step::Copy, _) if incoming => Some(Action::Send),
             (Step::Validate, Phase::Running) => Some(Action::Validate),
             _ => None,
@@ -237,13 +238,13 @@ impl State {
     }
 }
 
-/// Since when the guest is to shut down, lease time, milliseconds.
+/// When the shutdown was requested: lease time, milliseconds.
 fn stopping_since_ms(vm: &Vm) -> u64 {
     vm.desired_since_ms.max(vm.stopping_since_ms)
 }
 
-/// Whether an instance was left by a failover of protocol 4, which did not say so. What a migration leaves has other
-/// phases.
+/// Whether a failover under protocol 4, which did not set `keeps`, left this instance behind. The instances that a
+/// migration leaves have other phases.
 fn was_left_behind(vm: &Vm, instance: &Instance) -> bool {
     instance.role == Role::Retiring
         && vm.spec.pool.is_none()

@@ -1,4 +1,4 @@
-//! What hosts report of the two instances of a migration. [`migration`](crate::migration) has what follows for the
+//! Records hosts' reports about the two instances of a migration. [`migration`](crate::migration) then advances the
 //! migration.
 
 use super::{Ended, Instance, Observed, Phase, Proof, Report, Role};
@@ -11,8 +11,8 @@ use crate::{
     operation::{Status, Step},
 };
 
-/// Takes a report of an instance that is, or was, one of two. False when the ordinary rules are to take
-/// it.
+/// Handles a report about an instance that is, or was, one of a pair. Returns false if the report needs the ordinary
+/// handling.
 pub(super) fn note(draft: &mut Draft, old: &Instance, report: &Report) -> bool {
     match old.role {
         Role::Incoming => note_target(draft, old, report),
@@ -39,7 +39,7 @@ fn note_source(draft: &mut Draft, old: &Instance, report: &Report) {
     let mut new = Instance::clone(old);
     match (old.phase, report.observed) {
         (_, Observed::Running) => new.phase = Phase::Running,
-        // It came here standing still, and has not been resumed since.
+        // The guest arrived here paused in an earlier migration, and has not been resumed since.
         (_, Observed::Paused) | (Phase::Paused, Observed::Arrived) => new.phase = Phase::Paused,
         (_, Observed::Stopped(Ended::Migrated)) => new.phase = Phase::Yielded,
         (Phase::Ready | Phase::Stopped, Observed::Ready | Observed::Stopped(_)) => {}
@@ -70,8 +70,8 @@ fn note_source(draft: &mut Draft, old: &Instance, report: &Report) {
     if unwinding && stays && report.still {
         return retire(draft, target);
     }
-    // What was seen of the target until now was seen before the source ended: it must be looked at
-    // again, and only that look counts.
+    // Earlier observations of the target were made before the source ended. A new fence discards those in flight, so
+    // only a later observation counts.
     if yields && target.phase != Phase::Arrived {
         draft.put(Instance { fence: draft.revision(), ..target });
     }
@@ -82,12 +82,12 @@ fn note_target(draft: &mut Draft, old: &Instance, report: &Report) {
     let mut new = Instance::clone(old);
     new.phase = match report.observed {
         Observed::Arrived => Phase::Arrived,
-        // A guest that is still coming while its source has ended may yet turn out to be whole.
+        // A guest that is still arriving after its source has ended may yet turn out to be complete.
         Observed::Incoming => old.phase,
-        // Nobody has asked for it: two may run.
+        // The cluster did not start it, and the source has not ended: two guests may be running.
         Observed::Running if !source_ended => Phase::Failed,
         Observed::Running => Phase::Arrived,
-        // The guest has not come, and nobody is left to send it.
+        // The guest has not arrived, and the source can no longer send it.
         _ if source_ended => Phase::Failed,
         Observed::Absent if report.landing.is_none() => Phase::Reserved,
         Observed::Absent | Observed::Ready | Observed::Paused | Observed::Stopped(_) => {
@@ -126,7 +126,7 @@ pub(crate) fn incoming(draft: &Draft, vm: VmId) -> Option<Instance> {
     (spare.role == Role::Incoming).then(|| Instance::clone(spare))
 }
 
-/// Has an instance released; of one on a machine that is gone nothing is left to be.
+/// Marks an instance for release. If its machine is known to be off, removes the row at once.
 pub(crate) fn retire(draft: &mut Draft, target: Instance) {
     let ended = draft.state().hosts.get(&target.host).and_then(|host| host.ended());
     if ended.is_some_and(|evidence| evidence > Evidence::Guard) {

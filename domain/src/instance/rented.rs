@@ -1,4 +1,4 @@
-//! What is different with an instance whose machine is rented: a provider may refuse it, or end it.
+//! Special cases for instances on rented machines: a provider may refuse a machine, or terminate it.
 
 use std::sync::Arc;
 
@@ -13,7 +13,7 @@ use crate::{
     vm::{Failover, Vm, VmSpec},
 };
 
-/// Notes that there is no machine, if the report says so. The answer is whether that was all.
+/// Handles a report that the machine is missing. Returns true if the report needs no further handling.
 pub(super) fn note(draft: &mut Draft, old: &Instance, vm: &Vm, report: &Report) -> bool {
     let (Observed::Absent, Some(rental)) = (report.observed, &old.rental) else { return false };
     let out_of = |why: &str| {
@@ -21,7 +21,7 @@ pub(super) fn note(draft: &mut Draft, old: &Instance, vm: &Vm, report: &Report) 
         Consequence::OutOf(old.host, Refusal { machine, shortage, why })
     };
     if let Some(failure) = report.failure.as_ref().filter(|failure| failure.refused) {
-        // The VM is placed anew: with another machine type, in another zone, or later.
+        // The VM is placed again: with another machine type, in another zone, or later.
         draft.then(out_of(&failure.message));
         super::remove(draft, old.id, Proof::Absent);
         return true;
@@ -34,13 +34,13 @@ pub(super) fn note(draft: &mut Draft, old: &Instance, vm: &Vm, report: &Report) 
         return false;
     }
     let taken_back = report.taken_back.map(|operation| (operation, taken_back(draft, rental)));
-    // Nothing is rented again that somebody has ended on purpose, unless its VM may be made anew anywhere. A spot machine ends
-    // with its guest too, which may have done its work.
+    // A machine that was terminated on purpose is replaced only if the VM's failover is `Rebuild`. A spot machine also
+    // ends when its guest shuts down, perhaps because its work is done, so it is replaced only if it was preempted.
     let is_made_anew = rental.spot.is_none() || taken_back.is_some();
     if vm.spec.failover == Failover::Rebuild && is_made_anew {
         super::remove(draft, old.id, Proof::Absent);
         if let Some((operation, why)) = taken_back {
-            // It has no more of them for now.
+            // The provider has no spare machines of this type for now.
             draft.then(out_of(&why));
             draft.then(Consequence::MakeAnew(vm.id, operation, why));
         }
@@ -84,7 +84,7 @@ pub(super) fn lose_machine(state: &State, instance: &mut Instance) {
     }
 }
 
-/// Records the machine that a report names. If the machine was reported missing before, its price counts again.
+/// Records the machine that a report names. If the machine was reported missing before, its rental is restored.
 pub(super) fn record_machine(state: &State, instance: &mut Instance, vm: &Vm, report: &Report) {
     if !state.has(Feature::MachineRecords) || report.observed == Observed::Absent {
         return;
@@ -106,8 +106,8 @@ pub(super) fn record_machine(state: &State, instance: &mut Instance, vm: &Vm, re
     }
 }
 
-/// Notes why the machine of a VM that is being deleted was not released. That is tried until it is done, so only what
-/// does not pass by itself counts against the VM's operation.
+/// Records why the machine of a VM that is being deleted was not released. The release is retried until it succeeds, so
+/// only permanent failures count against the VM's operation.
 pub(super) fn not_released(draft: &mut Draft, old: &Instance, why: &Failure) {
     let failure = Some(limit::clip(&why.message));
     if old.failure != failure {
@@ -118,7 +118,7 @@ pub(super) fn not_released(draft: &mut Draft, old: &Instance, why: &Failure) {
     }
 }
 
-/// Refuses to start an adopted guest that has no machine: no image has its disks.
+/// Refuses to start an adopted VM whose machine is missing, because no image can recreate its disks.
 pub(crate) fn expect_machine(state: &State, vm: &Vm) -> Result<(), Rejected> {
     let instance = state.instance_of(vm.id).filter(|_| vm.is_taken_over());
     let host = instance.and_then(|instance| state.hosts.get(&instance.host));
@@ -141,11 +141,11 @@ fn taken_back(draft: &Draft, rental: &Rental) -> String {
     format!("{provider} took its spot machine back")
 }
 
-/// Refuses to stop a guest whose machine would be lost with it, and its disks.
+/// Refuses to stop a VM on a spot machine, because the machine and its disks would be lost.
 pub(crate) fn may_stop(state: &State, vm: &Vm) -> Result<(), Rejected> {
     let has_spot = match state.instance_of(vm.id) {
         Some(instance) => instance.rental.as_ref().is_some_and(|rental| rental.spot.is_some()),
-        // It may be about to get one.
+        // It may be about to get a spot machine.
         None => vm.spec.rent.as_ref().is_some_and(|rent| rent.spot),
     };
     if !has_spot {
@@ -158,11 +158,11 @@ pub(crate) fn may_stop(state: &State, vm: &Vm) -> Result<(), Rejected> {
     Err(Rejected::new(Reason::HostUnfit, message))
 }
 
-/// The machine that an instance has from its next start on, now that its VM has changed to this. It is the one that it has
-/// unless another size was asked for, or another rent.
+/// Returns the machine for an instance's next start, given the updated `vm`. This is the current machine, unless the
+/// VM's size or `rent` has changed.
 ///
 /// # Errors
-/// Why no machine is right, worded to follow a count of hosts.
+/// If no machine is suitable. The message is worded to follow a count of hosts.
 pub(crate) fn next_rental(
     state: &State,
     vm: &Vm,
@@ -172,11 +172,11 @@ pub(crate) fn next_rental(
     let Some(host) = state.hosts.get(&instance.host) else { return Ok(Some(old.clone())) };
     let size = |spec: &VmSpec| (spec.vcpus, spec.memory_mib, spec.rent.clone());
     let is_same = size(&vm.spec) == size(&instance.spec);
-    // An earlier change may have chosen another machine, which was not started since.
+    // An earlier update may have chosen another machine, which has not been started yet.
     let is_first = vm.generation == instance.generation + 1;
     let is_spot = |spec: &VmSpec| spec.rent.as_ref().is_some_and(|rent| rent.spot);
     if !is_same && (old.spot.is_some() || is_spot(&vm.spec)) {
-        // It never stops to become another one.
+        // Changing the type requires a stop, which a spot machine does not survive.
         return Err("rented, and a spot machine cannot be changed; create a new VM".to_owned());
     }
     match state.rental(vm, host) {

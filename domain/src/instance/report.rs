@@ -1,4 +1,4 @@
-//! What hosts saw of their instances.
+//! Hosts' reports about the observed state of their instances.
 
 use std::sync::Arc;
 
@@ -20,109 +20,109 @@ use crate::{
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Ended {
-    /// It shut itself down, asked or unasked.
+    /// It shut itself down, on request or on its own.
     Shutdown,
     /// Its power was cut.
     Killed,
     /// It crashed, or its hypervisor process died.
     Crashed,
-    /// It was sent to another host, and has not executed here since the copy of it was whole. A
-    /// process that is gone is no evidence of that: a guest may have gone on after the copy.
+    /// It was sent to another host, and has not executed here since its copy was complete. A missing process does not
+    /// prove this: the guest may have resumed after the copy.
     Migrated,
 }
 
-/// What a driver saw of an instance.
+/// The state of an instance, as a driver observed it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Observed {
-    /// Certainly nothing: neither a definition nor a process.
+    /// It certainly has neither a definition nor a process.
     Absent,
     /// Defined; no process.
     Ready,
-    /// The guest executes.
+    /// The guest is running.
     Running,
-    /// The guest stands still in memory.
+    /// The guest is paused in memory.
     Paused,
     /// Defined; the process ended this way.
     Stopped(Ended),
-    /// A guest is coming here; not all of it has come.
+    /// A migrating guest is arriving, and is not complete yet.
     Incoming,
-    /// A guest has come here and stands still.
+    /// A migrating guest has arrived completely, and is paused.
     Arrived,
 }
 
-/// What was seen of a guest that is to show that it works.
+/// The result of checking that a guest works.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Life {
     /// It works.
     Seen,
-    /// It has shown nothing for as long as it was given.
+    /// It showed no sign of life before the timeout.
     Missed,
 }
 
-/// A driver's failure that only a change can mend.
+/// A failure of a driver call.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Failure {
-    /// Whether trying again is useless.
+    /// Whether retrying is useless without a change.
     pub permanent: bool,
-    /// What the driver said.
+    /// The driver's error message.
     pub message: String,
-    /// Whether a provider would not make the machine: it is out of this type, or the account may have no more.
+    /// Whether a provider refused to create the machine: it has none of this type, or the account's quota is used up.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub refused: bool,
 }
 
-/// What a driver saw of one instance.
+/// A driver's observation of one instance.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Report {
     /// The instance.
     pub instance: InstanceId,
-    /// The fence under which it was seen.
+    /// The instance's fence at the time of the observation.
     pub fence: Fence,
-    /// What was seen.
+    /// The observed state.
     #[serde(rename = "body")]
     pub observed: Observed,
-    /// The generation of the spec it was last started with, when this node started it.
+    /// The generation of the spec that it was last started with, if this node started it.
     #[serde(default)]
     pub generation: Option<u32>,
-    /// Reboots it has had under this fence.
+    /// The number of reboots under this fence.
     #[serde(default)]
     pub reboots: u32,
-    /// Starts it has had under this fence.
+    /// The number of starts under this fence.
     #[serde(default)]
     pub starts: u32,
-    /// Changes of its disks and cards that are done.
+    /// The number of finished changes to its disks and NICs.
     #[serde(default, skip_serializing_if = "crate::state::is_zero")]
     pub changes: u32,
     /// The newest layer of its disks that began with the guest's file systems frozen.
     #[serde(default, skip_serializing_if = "crate::state::is_zero")]
     pub frozen: Layer,
-    /// Where a guest can be sent, when the instance was made to receive one.
+    /// The address and definition for the source, if the instance was prepared to receive a guest.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub landing: Option<Landing>,
-    /// How far its copying is.
+    /// The progress of its migration's copy.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub progress: Option<Progress>,
-    /// Whether it was seen after an abort under this fence: nothing is being sent, and no call that
-    /// would send is on its way any more.
+    /// Whether the observation was made after an abort under this fence. If so, nothing is being sent, and no call that
+    /// would send is still in flight.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub still: bool,
-    /// Whether the guest's agent answered before it left.
+    /// Whether the guest's agent responded before the guest left.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub agent: bool,
-    /// Whether the guest was seen to work, after that was looked for.
+    /// The result of checking that the guest works, if that was checked.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub life: Option<Life>,
     /// Whether the instance was released. Before protocol 6, a deleted VM's disks in a pool were removed with it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub cleared: bool,
-    /// What went wrong with the last action, if it did.
+    /// The failure of the last action, if it failed.
     #[serde(default)]
     pub failure: Option<Failure>,
-    /// The provider has taken the machine back: if the VM may start elsewhere, it does so by this operation.
+    /// Set if the machine was preempted. If the VM may be recreated elsewhere, this is the id for that operation.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub taken_back: Option<OperationId>,
     /// The rented machine that the driver observed. Since protocol 6.
@@ -134,7 +134,7 @@ pub struct Report {
 }
 
 impl Report {
-    /// That this was seen, and nothing else is known.
+    /// Creates a report with only the observed state.
     #[must_use]
     pub fn seen(instance: InstanceId, fence: Fence, observed: Observed) -> Report {
         Report {
@@ -160,8 +160,8 @@ impl Report {
     }
 }
 
-/// Whether what a node says of an instance counts. What was seen on a host before its guests ended is of no use after
-/// it.
+/// Whether a node's reports about an instance are accepted: it must be the host's node. Once the host's guests are
+/// known to have ended, earlier observations are stale and are ignored.
 pub(super) fn drives(draft: &Draft, node: NodeId, instance: &Instance) -> bool {
     let host = draft.state().hosts.get(&instance.host);
     host.is_some_and(|host| host.node == node && host.ended().is_none())
@@ -176,7 +176,7 @@ fn is_detach_of_failed(state: &State, instance: &Instance, report: &Report) -> b
         && state.is_detaching(instance.vm)
 }
 
-/// Notes one report, unless it is a stale owner's.
+/// Records one report, unless its fence is outdated or it comes from the wrong node.
 pub(super) fn note(draft: &mut Draft, node: NodeId, report: Report) {
     let Some(old) = draft.state().instances.get(&report.instance).cloned() else { return };
     if old.fence != report.fence || !drives(draft, node, &old) {
@@ -193,7 +193,8 @@ pub(super) fn note(draft: &mut Draft, node: NodeId, report: Report) {
     if report.observed == Observed::Absent && vm.deleting {
         let failed = report.failure.as_ref();
         let host = draft.state().hosts.get(&old.host);
-        // That there is no machine says nothing of what was rented with it, or is still being made.
+        // A missing machine does not prove that the resources rented with it are released, or that none is still being
+        // created.
         if host.is_some_and(|host| host.zone().is_some()) && !report.cleared {
             if let Some(failure) = failed {
                 rented::not_released(draft, &old, failure);
@@ -201,11 +202,11 @@ pub(super) fn note(draft: &mut Draft, node: NodeId, report: Report) {
             return;
         }
         match (vm.pool, failed) {
-            // Only a release rules out that a delayed call creates files in the pool again.
+            // Only a release guarantees that no delayed call recreates files in the pool.
             (Some(_), None) if !report.cleared => return,
             (Some(_), _) if draft.state().has(Feature::UnifiedRemoval) => {}
             (Some(_), _) if report.cleared => draft.then(Consequence::DisksRemoved(vm.id)),
-            // Its host has released the instance and cannot remove the disks: another one may.
+            // Its host has released the instance but cannot remove the disks. Let another host try.
             (Some(_), Some(failure)) => {
                 draft.then(Consequence::Failed(vm.id, failure.message.clone()));
                 super::remove(draft, old.id, Proof::Absent);
@@ -226,7 +227,7 @@ pub(super) fn note(draft: &mut Draft, node: NodeId, report: Report) {
         return;
     }
     if is_detach_of_failed(draft.state(), &old, &report) {
-        // The instance keeps the reason for which it failed first.
+        // The instance keeps its original failure message.
         return draft.then(Consequence::GuestAbsent(vm.id));
     }
     let mut new = Instance::clone(&old);
@@ -241,7 +242,7 @@ pub(super) fn note(draft: &mut Draft, node: NodeId, report: Report) {
     if report.failure.as_ref().is_some_and(|failure| failure.permanent) {
         new.phase = Phase::Failed;
         if report.observed == Observed::Absent {
-            // No machine was made, and none is paid for.
+            // No machine was created, so none is paid for.
             rented::lose_machine(draft.state(), &mut new);
         }
     }
@@ -264,13 +265,13 @@ pub(super) fn note(draft: &mut Draft, node: NodeId, report: Report) {
         | Observed::Incoming
         | Observed::Arrived => {}
     }
-    // Another guest may get others.
+    // A restarted guest may get different addresses.
     if ran_unseen || !new.phase.executes() {
         new.addresses.clear();
     }
     let ended = match (old.phase, new.phase) {
         (Phase::Stopped, Phase::Stopped) if !ran_unseen => None,
-        // It never executed here.
+        // The guest never executed here.
         (Phase::Arrived, _) => None,
         (_, Phase::Stopped) => new.ended,
         _ => None,

@@ -1,4 +1,4 @@
-//! What follows from a report for the VM and its operation.
+//! Applies the effects of a report to the VM and its operation.
 
 use super::Ended;
 use crate::{
@@ -8,10 +8,9 @@ use crate::{
     vm,
 };
 
-/// What a report means for the VM and its operation.
+/// The facts from a report that concern the VM and its operation.
 #[derive(Clone, Debug)]
 pub(crate) struct Seen {
-    /// The VM whose instance it is.
     pub(super) vm: VmId,
     /// Whether its guest has started.
     pub(super) started: bool,
@@ -19,27 +18,27 @@ pub(crate) struct Seen {
     pub(super) ended: Option<Ended>,
     /// Whether its guest was halted by a failure.
     pub(super) halted: bool,
-    /// Whether its guest showed no sign of life for as long as it was given.
+    /// Whether its guest showed no sign of life before the timeout.
     pub(super) silent: bool,
-    /// A failure that may pass.
+    /// A transient failure.
     pub(super) failure: Option<String>,
 }
 
-/// Does what follows from a report.
+/// Updates the VM and its operation.
 pub(crate) fn seen(draft: &mut Draft, seen: Seen) {
     vm::instance_ended(draft, seen.vm, seen.started, seen.ended);
     if seen.halted {
         vm::halted(draft, seen.vm);
     }
     operation::settle(draft, seen.vm);
-    // What has got done in spite of it does not count.
+    // Do not count the failure if the unresponsive guest has made the migration move on, to migrate back.
     let goes_back = seen.silent && !validates(draft, seen.vm);
     if let Some(why) = seen.failure.filter(|_| !goes_back) {
         operation::failed(draft, seen.vm, &why);
     }
 }
 
-/// Whether the VM's guest is still to show that it works.
+/// Whether the VM's migration is still validating the guest.
 fn validates(draft: &Draft, vm: VmId) -> bool {
     let migration = draft.state().migration_of(vm);
     migration.is_some_and(|(_, migration)| migration.step == Step::Validate)

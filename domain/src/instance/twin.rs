@@ -1,4 +1,5 @@
-//! Where a VM may run without this epoch knowing: after a recovery or a restore its guest may still be where it went later.
+//! Duplicate guests. After a recovery or restore, a guest may still run on a host to which it moved after this state
+//! was saved.
 
 use std::sync::Arc;
 
@@ -11,22 +12,22 @@ use crate::{
 };
 
 impl State {
-    /// Whether an instance from an epoch before may have a twin of which this epoch does not know.
+    /// Whether an instance from an earlier epoch may have a duplicate guest that the state does not know of.
     #[must_use]
     pub fn may_have_a_twin(&self, instance: &Instance) -> bool {
         self.hosts_of_a_twin(instance).next().is_some()
     }
 
-    /// Whether a machine of a VM that no row has is its twin, when it is found in a zone: the VM is certainly on another
-    /// host, and not in that region.
+    /// Whether a VM's machine that was found in `zone`, and that no row records, is a duplicate: the VM is certainly on
+    /// another host, outside that region.
     #[must_use]
     pub fn is_twin(&self, vm: VmId, zone: HostId) -> bool {
         let is_elsewhere = self.instance_of(vm).is_some_and(|it| self.outranks(it, true));
         is_elsewhere && !self.vms_around(zone).contains(&vm)
     }
 
-    /// The hosts that such a twin may be on: those of that epoch, until they have been taken up, for long enough to be looked
-    /// over, or are known to be off.
+    /// Returns the hosts that may run such a duplicate. A host with a lease from this epoch is ruled out after enough
+    /// time to inspect its guests. Any other host is ruled out only when its guests are known to have ended.
     pub(crate) fn hosts_of_a_twin(&self, instance: &Instance) -> impl Iterator<Item = &Arc<Host>> {
         let hosts = instance.inherited.then(|| self.hosts.values()).into_iter().flatten();
         hosts.filter(move |host| {
@@ -39,8 +40,8 @@ impl State {
         })
     }
 
-    /// Whether a machine may have been rented for the VM in a zone. What the VM allows does not tell: that may have changed
-    /// after the backup was made. What its project may rent changes seldom.
+    /// Whether a machine may have been rented for the VM in a zone. The VM's spec is not enough to decide that, because
+    /// it may have changed after the backup. The providers offered to its project rarely change.
     fn may_have_rented(&self, instance: &Instance, zone: &Zone) -> bool {
         let project = self.vms.get(&instance.vm).and_then(|vm| self.projects.get(&vm.project));
         let provider = self.providers.get(&zone.provider);

@@ -1,4 +1,4 @@
-//! What is pending or fires does so by a rule; what is about to be told is told by somebody.
+//! Every pending or firing alert has a rule. If an alert refers to a notification, that operation is unfinished.
 
 use crate::{State, alert::AlertState, operation::Kind};
 

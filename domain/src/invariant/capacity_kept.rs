@@ -1,5 +1,5 @@
-//! What is booked on a host is what its instances and volumes take, no instance takes less than it runs with, and no
-//! host is overbooked, unless it shrank after the promise was made.
+//! A host's allocated capacity is the sum over its instances and volumes. Each instance's allocation covers its spec.
+//! No host is overbooked, unless it is marked as having shrunk since the allocation.
 
 use std::collections::BTreeMap;
 

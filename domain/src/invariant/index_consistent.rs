@@ -1,4 +1,4 @@
-//! The secondary indexes say what the rows say: a state loaded from its own records is the same.
+//! The secondary indexes match the rows: reloading a state from its own records gives the same state.
 
 use crate::{State, state::Loader};
 
@@ -16,7 +16,7 @@ fn difference(state: &State, again: &State) -> String {
     let text = |state: &State| format!("{:#?}\n{state:#?}", state.indexes);
     let (state, again) = (text(state), text(again));
     let same = state.lines().zip(again.lines()).take_while(|(a, b)| a == b).count();
-    // The parts of the state are indented once, and what is in them more.
+    // Fields of the state are indented by one level, and their contents by more.
     let name =
         |line: &str| line.strip_prefix("    ")?.split_once(':').map(|(name, _)| name.to_owned());
     let is_part = |name: &String| !name.starts_with(' ');

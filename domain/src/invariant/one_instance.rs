@@ -1,5 +1,5 @@
-//! A VM has at most one active instance and at most one other, on two hosts that exist; only a migration
-//! under way has an incoming one.
+//! A VM has at most one active instance and at most one other, on different hosts that exist. Only a VM that is
+//! migrating has an incoming instance.
 
 use std::collections::BTreeMap;
 

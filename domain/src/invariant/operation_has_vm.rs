@@ -1,4 +1,5 @@
-//! An unfinished operation and its VM know each other: nobody waits for what nobody works on.
+//! An unfinished operation and its VM refer to each other, so no client waits for an operation that will never be
+//! worked on.
 
 use crate::State;
 

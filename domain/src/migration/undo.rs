@@ -1,5 +1,5 @@
-//! Migrations that do not come about: what is left of both instances when one is undone, overtaken or torn by a lost
-//! host.
+//! Migrations that do not complete: what happens to both instances when a migration is rolled back, is superseded, or
+//! loses a host.
 
 use super::{change, settle};
 use crate::{
@@ -14,16 +14,16 @@ use crate::{
     vm,
 };
 
-/// The guest ended while it was copied: at the source it is what any guest is that ended, and the
-/// source's disks are the truth. Whatever has come to the target is a copy of a guest that may have
-/// gone on since, and is given up.
+/// Handles a guest that ended during the copy. The source is treated like any instance whose guest has ended, and its
+/// disks are authoritative. The target is abandoned, because the guest may have run on after the target's copy was
+/// taken.
 pub(super) fn crashed(draft: &mut Draft, source: &Instance, ended: Ended) {
     if let Some(target) = incoming(draft, source.vm) {
         retire(draft, target);
     }
     draft.put(Instance {
         phase: at_rest(source.phase),
-        // What is made again counts its starts anew.
+        // A recreated instance counts its starts from 0.
         starts: if source.phase == Phase::Yielded { 0 } else { source.starts },
         ended: Some(ended),
         fence: draft.revision(),
@@ -38,26 +38,26 @@ pub(super) fn crashed(draft: &mut Draft, source: &Instance, ended: Ended) {
     vm::instance_ended(draft, source.vm, false, Some(ended));
 }
 
-/// The same, as its host has reported.
+/// Calls `crashed` for the VM's active instance, after its host has reported that the guest ended.
 pub(crate) fn copy_failed(draft: &mut Draft, vm: VmId, ended: Ended) {
     if let Some(source) = draft.state().instance_of(vm).cloned() {
         crashed(draft, &source, ended);
     }
 }
 
-/// The phase of an instance whose guest has ended. Of one that was sent away nothing but disks is left.
+/// The phase of an instance whose guest has ended. If the guest was sent away, only the disks are left.
 fn at_rest(phase: Phase) -> Phase {
     if phase == Phase::Yielded { Phase::Reserved } else { Phase::Stopped }
 }
 
-/// Begins to undo a migration as one of its own steps.
+/// Begins to roll back a migration, and advances the rollback at once.
 pub(super) fn turn_round(draft: &mut Draft, id: VmId, why: &str) {
     if unwind(draft, id, why) {
         settle(draft, id);
     }
 }
 
-/// Begins to undo a migration, unless that is under way already or too late: then it is not begun.
+/// Begins to roll back a migration. Returns false if it is not running, is already rolling back, or it is too late.
 pub(crate) fn unwind(draft: &mut Draft, id: VmId, why: &str) -> bool {
     let state = draft.state();
     let Some((operation, migration)) = state.migration_of(id) else { return false };
@@ -71,7 +71,7 @@ pub(crate) fn unwind(draft: &mut Draft, id: VmId, why: &str) -> bool {
     let (copies, active) = (migration.step == Step::Copy, Instance::clone(active));
     let message = limit::clip(why);
     draft.put(Operation { status: Status::Unwinding, message, ..Operation::clone(operation) });
-    // A call to send that is still on its way is refused from now on.
+    // The new fence makes the driver refuse any send that is still in flight.
     draft.put(Instance { fence: draft.revision(), failure: None, ..active });
     if !copies && let Some(target) = incoming(draft, id) {
         retire(draft, target);
@@ -79,7 +79,7 @@ pub(crate) fn unwind(draft: &mut Draft, id: VmId, why: &str) -> bool {
     true
 }
 
-/// Gives a migration's target, and its way back, up because a stronger operation takes the VM over.
+/// Abandons a migration's target, and any plan to migrate back, because another operation supersedes it.
 pub(crate) fn abandon(draft: &mut Draft, id: VmId) {
     if draft.state().migration_of(id).is_some_and(|(_, migration)| migration.way_back.is_some()) {
         change(draft, id, |migration| migration.way_back = None);
@@ -92,8 +92,8 @@ pub(crate) fn abandon(draft: &mut Draft, id: VmId) {
     draft.put(Instance { phase, fence: draft.revision(), ..Instance::clone(&source) });
 }
 
-/// Guests of a host are known to have ended, and with them what they were to migrations. A source may
-/// have gone on after its copy was whole, for as long as its host lived.
+/// Updates the migrations of a host whose guests are known to have ended. A source may have resumed after its copy was
+/// complete, at any time until its host ended.
 pub(crate) fn host_ended(draft: &mut Draft, host: HostId, evidence: Evidence) {
     let instances = draft.state().instances_on(host).filter(|instance| evidence.covers(instance));
     for instance in instances.map(|instance| Instance::clone(instance)).collect::<Vec<_>>() {
@@ -102,14 +102,14 @@ pub(crate) fn host_ended(draft: &mut Draft, host: HostId, evidence: Evidence) {
             Role::Incoming if has_yielded(draft, instance.vm) => {
                 draft.put(Instance { phase: Phase::Failed, ..instance.clone() });
             }
-            // The source is asked first: a call to send that comes late may find the host back.
+            // Abort on the source first: a delayed send could reach the target's host after it has returned.
             Role::Incoming => drop(unwind(draft, instance.vm, "the target's host was lost")),
             Role::Retiring => retire(draft, instance.clone()),
         }
     }
 }
 
-/// The host of a migration's active instance is known to have ended.
+/// Handles a migration whose active instance is known to have ended with its host.
 fn source_ended(draft: &mut Draft, instance: &Instance) {
     let Some((operation, migration)) = draft.state().migration_of(instance.vm) else { return };
     let (id, step) = (operation.id, migration.step);
@@ -119,7 +119,7 @@ fn source_ended(draft: &mut Draft, instance: &Instance) {
             operation::end(draft, id, Status::RolledBack, why);
         }
         Step::Prepare => drop(unwind(draft, instance.vm, "the source's host was lost")),
-        // It has left in time.
+        // The guest left before the host was lost.
         Step::Copy if instance.phase == Phase::Yielded => {}
         Step::Copy => crashed(draft, instance, Ended::Crashed),
         Step::Validate => {
@@ -133,8 +133,8 @@ fn source_ended(draft: &mut Draft, instance: &Instance) {
     }
 }
 
-/// A migration whose deadline has passed before the switch is undone; what cannot be undone in time
-/// goes on being undone, since only that is safe.
+/// Rolls back a migration that missed its deadline before the switch. A rollback that misses its deadline continues,
+/// because nothing else is safe.
 pub(crate) fn miss_deadline(draft: &mut Draft, row: Operation) {
     let why = match (row.status, row.message.as_str()) {
         (Status::Queued, "") => "the deadline passed: no turn came".to_owned(),

@@ -1,5 +1,5 @@
-//! The way back: a guest that shows no sign of life where it has come is taken back, by the same operation
-//! and the same steps, in the other direction.
+//! Migrating back. A guest that shows no sign of life on the target returns to the source, by the same operation and
+//! the same steps.
 
 use super::{advance, change, tell};
 use crate::{
@@ -16,13 +16,13 @@ const TAKEN_BACK: &str =
 const NOT_TAKEN_BACK: &str =
     "the guest showed no sign of life on the host where it had come, and could not be taken back";
 
-/// The guest shows no sign of life. By policy it is taken back, once: first what is left where it came from
-/// is removed, which is older than what it has here.
+/// Handles a guest that shows no sign of life. If the policy says so, it migrates back, at most once. The old instance
+/// on the source is removed first, because its disks are older than the target's.
 pub(super) fn turn_back(draft: &mut Draft, id: VmId) {
     let state = draft.state();
     let Some((_, migration)) = state.migration_of(id) else { return };
     let Some(source) = state.spare_of(id).map(|source| source.host) else { return };
-    // One that is being drained, or is lost, takes nobody back.
+    // A cordoned, draining or lost host cannot take the VM back.
     let takes = state.hosts.get(&source).is_some_and(|host| host.takes_instances());
     let first = migration.way_back.is_none();
     if migration.terms.when_silent == WhenSilent::Return && first && takes {
@@ -34,7 +34,7 @@ pub(super) fn turn_back(draft: &mut Draft, id: VmId) {
     }
 }
 
-/// Begins the way back. It waits for its turn like any other, and has waited for longer than most.
+/// Queues the migration back. It waits for a worker like any other, but keeps its age, so it is usually near the front.
 pub(super) fn go_back(draft: &mut Draft, operation: &Operation, home: HostId) {
     let Some(migration) = operation.migration.as_deref() else { return };
     let (to, step, progress, agent) = (Some(home), Step::Reserve, None, false);
@@ -49,8 +49,8 @@ pub(super) fn go_back(draft: &mut Draft, operation: &Operation, home: HostId) {
     draft.put(next.at(step.into(), draft.wall_ms()));
 }
 
-/// How a migration ends. One whose guest is to be taken back was undone when that is so, and needs a
-/// person otherwise.
+/// Adjusts the final status and message of a migration that was to migrate back. It is rolled back if the VM is back on
+/// its source. Otherwise it is stuck and needs an admin.
 pub(crate) fn outcome(
     state: &State,
     operation: &Operation,
