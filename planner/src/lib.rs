@@ -1,6 +1,6 @@
-//! The judgement of a NovaCron cluster: given a state, what should be proposed, and why.
+//! The planner: decides from a state on which hosts VMs should run, and explains why.
 //!
-//! Pure: no I/O and no clock, so that a plan for people and a plan that is carried out come from the
-//! same function. A plan is a proposal; `decide` has the last word.
+//! It is pure, without I/O or a clock, so the plan shown to users and the plan that is executed come from the same
+//! function. A plan is only a proposal: the state machine checks it again.
 
 pub mod place;

@@ -1,7 +1,7 @@
-//! Placement: which host takes a VM.
+//! Placement: chooses a host for each VM.
 //!
-//! Filters say where a VM cannot go and why; scores rank what is left. Both see a running tally, so
-//! that one plan of many VMs does not fill a host twice. The same state gives the same plan.
+//! Filters exclude hosts and give the reason; scores rank the rest. Both include what the plan has placed so far, so a
+//! plan for many VMs does not allocate the same capacity twice. The same state always gives the same plan.
 
 mod failover;
 mod filter;
@@ -28,22 +28,22 @@ use domain::{
     vm::{Affinity, Vm, VmSpec, is_failing_over, unplaceable_message},
 };
 
-/// Where VMs should go, and why the others cannot go anywhere.
+/// A plan: a host for each VM that fits, and a reason for each that does not.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Placement {
-    /// Hosts for VMs.
+    /// The chosen host of each VM.
     pub placed: Vec<(VmId, HostId)>,
-    /// VMs that fit nowhere, each with the reason in a sentence.
+    /// The VMs that fit on no host, each with the reason in a sentence.
     pub unplaceable: BTreeMap<VmId, Arc<str>>,
 }
 
-/// A host and what the plan so far has put on it.
+/// A host, with the capacity used on it including this plan's placements.
 struct Candidate<'a> {
     host: &'a Host,
     used: Capacity,
-    /// What of it the plan has put there that may be made anew.
+    /// The capacity of this plan's placements here that can fail over.
     movable: Capacity,
-    /// Whether its node has said that it will be away for a while.
+    /// Whether its node has announced an absence.
     is_away: bool,
     /// Whether its node has stopped renewing the lease.
     misses_renewals: bool,
@@ -73,28 +73,28 @@ impl<'a> Candidate<'a> {
     }
 }
 
-/// What is to be placed.
+/// The requirements of a VM that is to be placed.
 struct Want<'a> {
     state: &'a State,
     booked: Capacity,
-    /// The one host it may go to.
+    /// The only host that it may go to.
     only: Option<&'a Name>,
     /// The host it must leave.
     leaves: Option<HostId>,
     vm: &'a Vm,
-    /// What it runs with there: a guest that comes with its memory keeps what it was started with.
+    /// The spec that it will run with. A migrating guest keeps the spec that it was started with.
     spec: &'a VmSpec,
-    /// The host that such a guest comes from.
+    /// The source host of a migration.
     from: Option<&'a Host>,
     affinity: Affinity,
-    /// Whether it may be made anew when its host is lost.
+    /// Whether it fails over when its host is lost.
     movable: bool,
-    /// The room that is kept for a lost host, when it is.
+    /// The failover reserve that the placement must keep, if any.
     reserve: Option<Reserve>,
 }
 
 impl<'a> Want<'a> {
-    /// What a VM wants when a plan has placed others already.
+    /// Collects a VM's requirements, given the placements `planned` so far.
     fn of(state: &'a State, vm: &'a Vm, planned: &[(VmId, HostId)]) -> Want<'a> {
         Want {
             state,
@@ -110,7 +110,7 @@ impl<'a> Want<'a> {
         }
     }
 
-    /// The same, for a VM that is to move with its instance.
+    /// Adapts the requirements for migrating `instance`.
     fn moving(self, state: &'a State, instance: &'a Instance) -> Want<'a> {
         let from = state.hosts.get(&instance.host).map(|host| &**host);
         Want {
@@ -122,7 +122,7 @@ impl<'a> Want<'a> {
         }
     }
 
-    /// The same, for a VM that comes anew: it leaves room for a lost host's.
+    /// Adds the requirement to keep the failover reserve, unless the VM is failing over.
     fn beside(self, state: &State, vm: &Vm, hosts: &[Candidate]) -> Want<'a> {
         if is_failing_over(state, vm) {
             return self;
@@ -131,7 +131,7 @@ impl<'a> Want<'a> {
         Want { reserve, ..self }
     }
 
-    /// Whether it fits wherever another of its size does.
+    /// Whether only its size and pinned host decide where it fits.
     fn is_ordinary(&self) -> bool {
         let spec = &self.vm.spec;
         spec.placement.is_default()
@@ -143,23 +143,23 @@ impl<'a> Want<'a> {
     }
 }
 
-/// What decides where a VM fits: two VMs that want the same fit on the same hosts.
+/// The size and pinned host of an ordinary VM. VMs with equal values fit on the same hosts.
 type Same<'a> = (Capacity, Option<&'a Name>);
 
-/// Plans for the VMs that have no instance, until `limit` are placed or their affinity rules cover
-/// [`PLAN_NEIGHBOURS_MAX`] VMs. Those that fit nowhere hold nobody up.
+/// Plans hosts for the VMs that have no instance, until `limit` are placed or their affinity rules cover
+/// [`PLAN_NEIGHBOURS_MAX`] VMs. Unplaceable VMs do not block others.
 #[must_use]
 pub fn place(state: &State, limit: usize) -> Placement {
     let mut hosts: Vec<Candidate> =
         state.hosts.values().map(|host| Candidate::of(state, host)).collect();
     let mut placement = Placement::default();
-    // The emptiest host is on top; an entry whose score is out of date is put back with the new one.
+    // The emptiest host is on top. A host is pushed again whenever its score changes.
     let mut ranking: BinaryHeap<(score::Score, std::cmp::Reverse<usize>)> = hosts
         .iter()
         .enumerate()
         .map(|(index, candidate)| (score::spread(candidate), std::cmp::Reverse(index)))
         .collect();
-    // The plan only fills hosts, so what fits nowhere once does not fit later in it.
+    // A plan only adds to hosts, so a size that is unplaceable once stays so for the rest of the plan.
     let mut hopeless: BTreeMap<Same, Arc<str>> = BTreeMap::new();
     let mut neighbours = 0;
     for vm in state.unplaced() {
@@ -196,7 +196,7 @@ pub fn place(state: &State, limit: usize) -> Placement {
     placement
 }
 
-/// The best host that passes every filter; it is taken off the ranking.
+/// Pops the best host that passes every filter off the ranking.
 fn best(
     hosts: &[Candidate],
     ranking: &mut BinaryHeap<(score::Score, std::cmp::Reverse<usize>)>,
@@ -206,7 +206,7 @@ fn best(
     let mut found = None;
     while let Some(entry) = ranking.pop() {
         let index = entry.1.0;
-        // The plan has put something there since; the newer entry stands.
+        // Skip an outdated entry: the plan has placed a VM on this host since, and pushed a new one.
         if entry.0 != score::spread(&hosts[index]) {
             continue;
         }
@@ -220,7 +220,7 @@ fn best(
     found
 }
 
-/// Why no host takes the VM: how many hosts each filter refused.
+/// Explains why no host can take the VM, with the number of hosts for each reason.
 fn explain(hosts: &[Candidate], want: &Want) -> String {
     if hosts.is_empty() {
         return "the cluster has no hosts yet".to_owned();
@@ -229,7 +229,7 @@ fn explain(hosts: &[Candidate], want: &Want) -> String {
     for refusal in hosts.iter().filter_map(|host| filter::refusal(host, want)) {
         *counts.entry(refusal).or_default() += 1;
     }
-    // Each host may have a reason of its own, and a sentence is to be read.
+    // Each host may have a different reason, so limit them to keep the message readable.
     const REASONS_MAX: usize = 8;
     let others: usize = counts.values().skip(REASONS_MAX).sum();
     let told = counts.into_iter().take(REASONS_MAX);

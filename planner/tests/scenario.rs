@@ -1,4 +1,4 @@
-//! Scenarios of placement: hosts and VMs in a line each, and where the VMs go.
+//! Placement scenarios: a list of hosts, a list of VMs, and the expected hosts of the VMs.
 #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
 use std::fmt::Write as _;
@@ -35,13 +35,13 @@ fn name(text: &str) -> Name {
     Name::new(text).unwrap()
 }
 
-/// A VM's project, and what else is said of it.
+/// Splits a VM's description into its project and the rest.
 fn parted(vm: &str) -> (&str, &str) {
     vm.split_once(':').unwrap_or(("default", vm))
 }
 
-/// Hosts as `cpus/memory_mib`, with `:driver` behind it or, if it is a zone, `$price`; VMs as `cpus/memory_mib[@host]`, with
-/// `project:` before it unless that is `default`.
+/// Builds a state. A host is `cpus/memory_mib`, optionally followed by `:driver`, or by `$price` for a zone. A VM is
+/// `[project:]cpus/memory_mib[@host]`.
 fn world(hosts: &[&str], vms: &[&str]) -> State {
     let mut state = State::default();
     let found = Founding {
@@ -133,7 +133,7 @@ fn world(hosts: &[&str], vms: &[&str]) -> State {
     state
 }
 
-/// Makes zones of one provider, each in a region of its own where there is one machine type.
+/// Creates zones of one provider, each in its own region with one machine type.
 fn open_zones(state: &mut State, zones: &[(u64, Offer)]) {
     if zones.is_empty() {
         return;
@@ -178,12 +178,12 @@ fn apply(state: &mut State, principal: Principal, command: Command) {
     let envelope =
         Envelope { at_ms: 1, wall_ms: 1, principal, request: None, trace: None, command };
     let applied = state.apply(state.index + 1, envelope);
-    // A pinned host that does not exist is refused at the gate, as it should be.
+    // Admission refuses a VM that is pinned to a missing host, so scenarios must not have one.
     applied.reply.unwrap();
     *state = applied.state;
 }
 
-/// The plan in words; `decide` must accept every placement of it.
+/// Compares the plan with `expected`, and checks that `decide` accepts every placement.
 fn check(hosts: &[&str], vms: &[&str], expected: &[&str]) {
     let mut state = world(hosts, vms);
     let plan = place(&state, 1000);
@@ -219,7 +219,7 @@ fn scenarios() {
     );
     // A bigger host takes more.
     check(&["2/1000", "8/4000"], &["1/500", "1/500", "1/500"], &["vm1: h1", "vm2: h2", "vm3: h2"]);
-    // Within one plan a host is not filled twice; the reasons are counted by host.
+    // One plan does not allocate the same capacity twice. Each reason has its number of hosts.
     check(
         &["2/1000", "1/4000"],
         &["1/900", "1/900", "1/900", "2/100"],
@@ -230,13 +230,13 @@ fn scenarios() {
             "vm4: no host of 2 can run it: 2 without enough cpu",
         ],
     );
-    // What fits nowhere holds nobody up, however much of it there is.
+    // Unplaceable VMs do not block others, even if there are more of them than the limit.
     let mut vms = vec!["99/100"; 1_100];
     vms.push("1/100");
     let state = world(&["4/1000"], &vms);
     let plan = place(&state, 1_000);
     assert_eq!((plan.placed.len(), plan.unplaceable.len()), (1, 1_100));
-    // A pinned VM passes every other filter too.
+    // The other filters also apply to a pinned VM.
     check(
         &["1/100", "4/1000"],
         &["1/500@h1", "1/500@h2"],
@@ -247,9 +247,10 @@ fn scenarios() {
     );
 }
 
-/// VMs of `1/100` with labels and rules, on hosts with labels; `decide` must accept every placement. Words of
-/// a VM: `app=web` is its own label, `+app=web` near, `-app=web` apart, `@disk=ssd` of its host, `%rack` the
-/// domain, `pack` the scoring, `*model` the CPU. Those of a host are what it can run.
+/// Places VMs of size `1/100` with labels and rules, and checks that `decide` accepts every placement. A VM is
+/// described by words: `app=web` is its label, `+app=web` affinity, `-app=web` anti-affinity, `@disk=ssd` a host label,
+/// `%rack` the domain, `pack` the scoring, and `*model` the CPU. A host has labels, and `*model` for each CPU that it
+/// offers.
 fn check_rules(hosts: &[&str], vms: &[&str], expected: &[&str]) {
     let sizes = (vec!["8/8000"; hosts.len()], vec!["1/100"; vms.len()]);
     let mut state = world(&sizes.0, &sizes.1);
@@ -305,7 +306,7 @@ fn check_rules(hosts: &[&str], vms: &[&str], expected: &[&str]) {
         apply(&mut state, Principal::Node(1), command);
     }
     assert_eq!(state.instances.len(), plan.placed.len(), "decide accepts what the planner plans");
-    // And nothing else: where the planner does not see a VM, decide does not either.
+    // `decide` must also refuse every host for a VM that the planner could not place.
     for vm in state.vms.values().filter(|vm| state.instance_of(vm.id).is_none()) {
         for host in state.hosts.values() {
             let place = Place { vm: vm.id, instance: id(9_999), host: host.id };
@@ -323,7 +324,7 @@ fn check_rules(hosts: &[&str], vms: &[&str], expected: &[&str]) {
     }
 }
 
-/// VMs of the given memory, `!` for those that may be made anew, on hosts that keep room for a lost one.
+/// Places VMs of the given memory with the failover reserve enabled. `!` marks a VM that can fail over.
 fn check_reserve(hosts: &[&str], vms: &[&str], expected: &[&str]) {
     let sizes: Vec<_> = vms.iter().map(|vm| format!("1/{}", vm.trim_end_matches('!'))).collect();
     let mut state = world(hosts, &sizes.iter().map(String::as_str).collect::<Vec<_>>());
@@ -351,10 +352,10 @@ fn check_reserve(hosts: &[&str], vms: &[&str], expected: &[&str]) {
 
 #[test]
 fn room_is_kept_for_a_lost_host() {
-    // Two hosts of 1,000: of what may be made anew each holds as much as is free on the other.
+    // With two hosts of 1,000 MiB, the failover VMs of each must fit into the free memory of the other.
     let full = "no host of 2 can run it: 2 with no free capacity beyond the failover reserve";
     check_reserve(&["8/1000", "8/1000"], &["500!", "500!", "100!"], &["h1", "h2", full]);
-    // What stays needs no room elsewhere, but takes it.
+    // A VM that does not fail over needs no reserve, but still uses capacity.
     check_reserve(
         &["8/1000", "8/1000"],
         &["600", "600", "300!", "200!"],
@@ -389,7 +390,7 @@ fn room_is_kept_for_a_lost_host() {
     );
 }
 
-/// However much room a zone has: machines are there already, and of zones the cheapest is taken.
+/// Own machines come before any zone, however large. Among zones the cheapest wins.
 #[test]
 fn a_zone_is_ranked_by_its_price() {
     check(
@@ -403,7 +404,7 @@ fn a_zone_is_ranked_by_its_price() {
         None,
         &["h2 100 %: ", "h3 100 %: ", "h1 100 %: "],
     );
-    // A lost host's VMs have no room there, and take none of it.
+    // Zones do not count towards the reserve, and VMs placed there do not reduce it.
     check_reserve(
         &["8/1000", "8/1000", "99/99999$1"],
         &["500!", "500!", "100!"],
@@ -411,7 +412,7 @@ fn a_zone_is_ranked_by_its_price() {
     );
 }
 
-/// Where the first VM goes from the first host when it is to leave it.
+/// Checks the target for migrating a VM off the first host.
 fn check_target(hosts: &[&str], expected: &str) {
     let mut state = world(hosts, &["1/100"]);
     move_to(&mut state, id(1), id(1));
@@ -433,7 +434,7 @@ fn a_vm_moves_between_hosts_of_one_driver() {
 }
 
 #[test]
-fn rules_about_hosts_and_neighbours() {
+fn placement_respects_labels_cpus_and_affinity() {
     // Labels of hosts.
     check_rules(
         &["disk=hdd", "disk=ssd", ""],
@@ -444,7 +445,7 @@ fn rules_about_hosts_and_neighbours() {
             "@disk=nvme: no host of 3 can run it: 3 without label disk=nvme",
         ],
     );
-    // CPUs; of a host that has not told its own nothing is known.
+    // CPU models. A host that has not reported its models offers none.
     check_rules(
         &["*x86-64-v2", "*x86-64-v2 *x86-64-v3", ""],
         &["*x86-64-v3", "*x86-64-v4", "*host", "app=any"],
@@ -455,7 +456,7 @@ fn rules_about_hosts_and_neighbours() {
             "app=any: h3",
         ],
     );
-    // Apart, within one plan; who comes without such a rule respects theirs.
+    // Anti-affinity within one plan. It also binds a matching VM that has no such rule itself.
     check_rules(
         &["", ""],
         &["app=web -app=web", "app=web -app=web", "app=web -app=web", "app=web", ""],
@@ -469,19 +470,19 @@ fn rules_about_hosts_and_neighbours() {
             ": h1",
         ],
     );
-    // By rack: a host without the label is in none.
+    // By rack. A host without the label is in no rack.
     check_rules(
         &["rack=a", "rack=a", "rack=b", ""],
         &["app=db -app=db %rack", "app=db -app=db %rack", "app=db -app=db %rack"],
         &["app=db -app=db %rack: h1", "app=db -app=db %rack: h3", "app=db -app=db %rack: h4"],
     );
-    // Near: the first may be anywhere; by rack.
+    // Affinity, by rack and by host. Without a matching VM, any host will do.
     check_rules(
         &["rack=a", "rack=b", "rack=b"],
         &["app=db @rack=b", "+app=db %rack", "+app=db", "+app=none"],
         &["app=db @rack=b: h2", "+app=db %rack: h3", "+app=db: h2", "+app=none: h1"],
     );
-    // What is to be near and what is to be apart are in one place.
+    // Affinity and anti-affinity to the same VM conflict.
     check_rules(
         &["", ""],
         &["app=a tier=x", "+app=a -tier=x"],
@@ -491,7 +492,7 @@ fn rules_about_hosts_and_neighbours() {
              by anti-affinity to VM vm1, which is there",
         ],
     );
-    // Packed: the fullest that has room.
+    // Packing: the fullest host that fits.
     check_rules(
         &["", "", ""],
         &["", "pack", "pack", ""],
@@ -499,7 +500,7 @@ fn rules_about_hosts_and_neighbours() {
     );
 }
 
-/// What each host is to the first VM, in words.
+/// Checks the result of each host for the first VM.
 fn check_verdicts(hosts: &[&str], vms: &[&str], on: Option<u64>, expected: &[&str]) {
     let mut state = world(hosts, vms);
     let ids: Vec<VmId> = state.vms.keys().copied().collect();
@@ -515,8 +516,8 @@ fn check_verdicts(hosts: &[&str], vms: &[&str], on: Option<u64>, expected: &[&st
 }
 
 #[test]
-fn a_vm_is_told_about_every_host() {
-    // The one that would be chosen comes first; every reason is told.
+fn explanation_covers_every_host() {
+    // The preferred host comes first, and every reason is listed.
     check_verdicts(&["2/1000", "8/4000"], &["1/500"], None, &["h1 100 %: ", "h2 100 %: "]);
     check_verdicts(
         &["1/100", "4/1000", "1/1000"],
@@ -528,17 +529,17 @@ fn a_vm_is_told_about_every_host() {
             "h3 100 %: not the requested host, without enough cpu",
         ],
     );
-    // What it takes itself is not in its way.
+    // The VM's own allocation counts as free.
     check_verdicts(&["2/1000", "8/4000"], &["2/1000"], Some(1), &["h1 here 100 %: ", "h2 100 %: "]);
 }
 
-/// All VMs of the first host, which is then off; they leave in waves of as many as may be on their way. VMs
-/// are `priority` or `priority>vm,vm` for those after which they go, with `project:` before it.
+/// Puts all VMs on the first host, powers it off, and checks the waves of at most `parallel` failovers. A VM is
+/// `[project:]priority[>vm,vm]`, where the list is its `failover_after`.
 fn check_failover(hosts: &[&str], vms: &[&str], parallel: u64, expected: &[&str]) {
     check_failover_in(PROTOCOL_VERSION, hosts, vms, parallel, expected);
 }
 
-/// The same while a protocol is in force.
+/// Like `check_failover`, under the given protocol.
 fn check_failover_in(
     protocol: u32,
     hosts: &[&str],
@@ -596,7 +597,7 @@ fn check_failover_in(
     assert_eq!(waves, expected);
 }
 
-/// VMs that are to be near each other leave a lost host together.
+/// VMs with affinity to each other fail over together.
 #[test]
 fn a_group_is_not_held_by_its_lost_host() {
     let mut state = world(&["8/8000", "8/8000", "8/8000"], &["1/100", "1/100"]);
@@ -635,16 +636,16 @@ fn move_to(state: &mut State, vm: VmId, host: HostId) {
 #[test]
 fn failovers() {
     let roomy = &["9/9000", "9/9000"];
-    // By priority, then by age, as many at one time as may be.
+    // By priority, then by age, up to the parallel limit.
     check_failover(roomy, &["50", "90", "50"], 1, &["vm2", "vm1", "vm3"]);
     check_failover(roomy, &["50", "90", "50"], 2, &["vm2 vm1", "vm3"]);
-    // After those they name, whatever their priority; after one that is not lost at once.
+    // `failover_after` overrides priority. A name that is not among the lost VMs causes no wait.
     check_failover(roomy, &["90>vm2", "10", "50>nobody"], 9, &["vm3 vm2", "vm1"]);
     check_failover(roomy, &["90>vm2", "80>vm3", "10"], 9, &["vm3", "vm2", "vm1"]);
-    // A circle is cut where the priority is highest.
+    // A cycle is broken at the highest priority.
     check_failover(roomy, &["10>vm2", "20>vm1"], 9, &["vm2", "vm1"]);
     check_failover(roomy, &["50>vm1"], 9, &["vm1"]);
-    // What fits nowhere keeps what it has, and holds nobody up.
+    // An unplaceable VM keeps its instance, and does not block others.
     check_failover(
         &["9/9000", "1/9000"],
         &["50", "90"],
@@ -657,20 +658,20 @@ fn failovers() {
 #[test]
 fn projects_take_turns_to_leave_a_lost_host() {
     let roomy = &["9/9000", "9/9000"];
-    // A priority counts within its project.
+    // Priority applies within a project.
     let vms = &["red:100", "red:100", "red:100", "blue:10", "blue:20"];
     check_failover(roomy, vms, 1, &["vm1", "vm5", "vm2", "vm4", "vm3"]);
     check_failover(roomy, vms, 2, &["vm1 vm5", "vm2 vm4", "vm3"]);
     check_failover(roomy, vms, 9, &["vm1 vm5 vm2 vm4 vm3"]);
-    // Until protocol 5 it counts among all of them.
+    // Before protocol 5 it applies across projects.
     check_failover_in(4, roomy, vms, 1, &["vm1", "vm2", "vm3", "vm5", "vm4"]);
-    // Who goes after another leaves its turn to the next of its project.
+    // A VM that waits for another yields its position to the next VM of its project.
     let vms = &["red:90>vm2", "red:10", "blue:50", "blue:50"];
     check_failover(roomy, vms, 2, &["vm2 vm3", "vm1 vm4"]);
-    // A circle is cut although others are on their way.
+    // A cycle is broken even while other projects have failovers in progress.
     let vms = &["red:10>vm2", "red:20>vm1", "blue:50", "blue:50"];
     check_failover(roomy, vms, 2, &["vm2 vm3", "vm1 vm4"]);
-    // What fits nowhere takes no turn.
+    // An unplaceable VM does not use up its project's turn.
     let (hosts, says) =
         (&["9/9000", "2/9000"], "no host of 2 can run it: 1 unreachable, 1 without enough cpu");
     let vms = &["red:100", "blue:90", "blue:80"];
@@ -679,7 +680,7 @@ fn projects_take_turns_to_leave_a_lost_host() {
 
 #[test]
 fn host_that_misses_renewals_gets_no_vms() {
-    // The age of the lease of h1, which is the larger host, and where the second VM goes.
+    // The age of the lease of h1, the larger host, and the expected host of the first VM.
     for (age_ms, expected) in [(2_000, 1), (6_000, 2)] {
         let mut state = world(&["8/8000", "2/1000"], &["1/100", "1/100"]);
         state.now_ms += age_ms;
@@ -692,7 +693,7 @@ fn host_that_misses_renewals_gets_no_vms() {
 #[test]
 fn disks_must_fit_into_the_reported_free_space() {
     use domain::host::{Room, Space};
-    // The host offers 2^30 MiB. The size of its file system, what is free, and whether a disk of 200 MiB fits.
+    // The host offers 2^30 MiB. Each case: file system size, free space, and whether a disk of 200 MiB fits.
     for (size_mib, free_mib, fits) in
         [(1 << 30, 200, true), (1 << 30, 199, false), (1 << 29, 100, true), (1 << 31, 199, false)]
     {

@@ -1,4 +1,4 @@
-//! Which VMs of lost hosts are started elsewhere now.
+//! Chooses which VMs of lost hosts fail over now, and to which hosts.
 
 use std::{
     cmp::Reverse,
@@ -17,9 +17,9 @@ use domain::{
 
 use super::{Candidate, Placement, Want, explain, target::best};
 
-/// Plans for the VMs whose guests are known to have ended with their hosts: as many as may be on their way at one time.
-/// Projects take turns, and each sends its VMs by priority and then by age, none before those after which it is to start.
-/// A VM that fits nowhere keeps what it has on its lost host, and holds nobody up.
+/// Plans failovers for the VMs whose guests are known to have ended with their hosts, up to the limit of parallel
+/// failovers. Projects take turns. Within a project, VMs go by priority and then by age, but never before the VMs in
+/// their `failover_after`. An unplaceable VM keeps its instance on the lost host, and does not block others.
 #[must_use]
 pub fn failover(state: &State) -> Placement {
     let mut placement = Placement::default();
@@ -50,18 +50,18 @@ pub fn failover(state: &State) -> Placement {
     placement
 }
 
-/// The VMs of one project.
+/// The failover queue of one project.
 #[derive(Default)]
 struct Line<'a> {
     on_their_way: u64,
-    /// When the last of them left a lost host.
+    /// The revision at which the project's latest failover was accepted.
     latest: Revision,
     ready: VecDeque<&'a Vm>,
-    /// Those that start after others, which are not there yet.
+    /// VMs that wait for others in their `failover_after`.
     later: VecDeque<&'a Vm>,
 }
 
-/// The least is next: the project with the fewest on their way, then the one that has waited longest since its last.
+/// Orders projects, lowest first: by failovers in progress, then by the revision of their latest failover.
 type Turn = (u64, Revision, VmId);
 
 impl<'a> Line<'a> {
@@ -70,14 +70,15 @@ impl<'a> Line<'a> {
         Some((self.on_their_way, self.latest, first))
     }
 
-    /// Those of which the first is next. Who waits for each other would do so for ever, and goes when nobody else does.
+    /// Returns the queue whose first VM is next. VMs that wait for each other would deadlock, so they go once no other
+    /// VM of the project is ready or failing over.
     fn next(&mut self) -> &mut VecDeque<&'a Vm> {
         let nobody_else = self.ready.is_empty() && self.on_their_way == 0;
         if nobody_else { &mut self.later } else { &mut self.ready }
     }
 }
 
-/// The VMs that wait, in a line for each project. Before protocol 5 all are in one.
+/// Builds a queue of waiting VMs for each project. Before protocol 5 all projects share one.
 fn lines<'a>(
     state: &'a State,
     mut waiting: Vec<&'a Arc<Vm>>,

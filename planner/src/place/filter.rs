@@ -1,4 +1,4 @@
-//! Where a VM cannot go.
+//! Filters: the reasons why a host cannot take a VM.
 
 use domain::{
     disk::{missing_disks, missing_pool},
@@ -15,12 +15,12 @@ const FILTERS: &[Filter] = &[
     rented,
 ];
 
-/// The first reason why `candidate` cannot take what is wanted, worded to follow a count of hosts.
+/// Returns the first reason why `candidate` cannot take the VM, worded to follow a count of hosts.
 pub(super) fn refusal(candidate: &Candidate, want: &Want) -> Option<String> {
     refusals(candidate, want).next()
 }
 
-/// All of them.
+/// Returns all reasons why `candidate` cannot take the VM.
 pub(super) fn refusals(candidate: &Candidate, want: &Want) -> impl Iterator<Item = String> {
     FILTERS.iter().filter_map(|filter| filter(candidate, want))
 }
@@ -94,7 +94,7 @@ fn reserve(candidate: &Candidate, want: &Want) -> Option<String> {
     (!allowed).then(|| "with no free capacity beyond the failover reserve".to_owned())
 }
 
-/// Last, since it looks through the offers of a region.
+/// Runs last, because it searches all offers of a region.
 fn rented(candidate: &Candidate, want: &Want) -> Option<String> {
     candidate.host.zone()?;
     want.state.rental(want.vm, candidate.host).err()

@@ -1,4 +1,4 @@
-//! Which of the possible hosts is best.
+//! Scores: rank the hosts that have passed the filters.
 
 use std::cmp::Reverse;
 
@@ -6,16 +6,16 @@ use domain::{host::Kind, vm::Scoring};
 
 use super::{Candidate, Want};
 
-/// How good a host is; the greatest is chosen.
+/// A host's score. The highest is chosen.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Score {
-    /// A zone, by its price. By its room it would win over every machine, and each of those costs less: it is there.
+    /// A zone, by its price. It ranks below every machine, because the cluster's own machines cost nothing extra.
     Price(Reverse<u64>),
-    /// A machine, by its room, in parts per million.
+    /// A machine, by its free share, in parts per million.
     Room(u64),
 }
 
-/// How good a host is for what is wanted.
+/// Scores a host for a VM.
 pub(super) fn score(candidate: &Candidate, want: &Want) -> Score {
     match (want.vm.spec.placement.scoring, spread(candidate)) {
         (_, Score::Price(_)) => {
@@ -27,21 +27,21 @@ pub(super) fn score(candidate: &Candidate, want: &Want) -> Score {
     }
 }
 
-/// The same for what wants nothing in particular: the emptiest machine, so that the loss of one costs the fewest VMs.
+/// Scores a host for the default strategy: the emptiest machine wins, so that losing one affects the fewest VMs.
 pub(super) fn spread(candidate: &Candidate) -> Score {
     match &candidate.host.kind {
         Kind::Machine(_) => Score::Room(free(candidate)),
-        // What it costs depends on the VM.
+        // The price depends on the VM.
         Kind::Rented(_) => Score::Price(Reverse(u64::MAX)),
     }
 }
 
-/// A whole, in parts per million.
+/// 100 %, in parts per million.
 const WHOLE: u64 = 1_000_000;
 
 /// The free share of the scarcer of CPU and memory, in parts per million.
 pub(super) fn free(candidate: &Candidate) -> u64 {
-    // What is rented there takes nothing from the next.
+    // Renting a machine does not reduce a zone's capacity.
     if candidate.host.zone().is_some() {
         return WHOLE;
     }

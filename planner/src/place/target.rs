@@ -1,4 +1,4 @@
-//! Where guests that are to leave their hosts go.
+//! Chooses targets for migrations and drains.
 
 use std::sync::Arc;
 
@@ -14,8 +14,8 @@ use domain::{
 
 use super::{Candidate, Placement, Want, explain, filter, score};
 
-/// Plans targets for the migrations that wait, in the order of their turns, as many as there are
-/// workers free. Those that no host can take hold nobody up.
+/// Plans targets for the queued migrations in queue order, at most one for each free worker. Unplaceable VMs do not
+/// block others.
 #[must_use]
 pub fn targets(state: &State) -> Placement {
     let mut hosts: Vec<Candidate> =
@@ -50,7 +50,7 @@ pub fn targets(state: &State) -> Placement {
             placement.unplaceable.insert(vm, reason);
             continue;
         }
-        // A host that is busy with others is waited for.
+        // If all suitable hosts are busy with other migrations, the VM waits and is not reported as unplaceable.
         let free = |host: &Candidate| state.has_slot(instance.host, host.host.id);
         if let Some(best) = best(&hosts, &want, free) {
             hosts[best].take(&want);
@@ -60,20 +60,20 @@ pub fn targets(state: &State) -> Placement {
     placement
 }
 
-/// What becomes of a VM whose host is drained.
+/// The planned outcome for a VM on a draining host.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Fate {
-    /// It is on its way already.
+    /// It is already leaving the host.
     Leaving,
-    /// Something else is done with it first.
+    /// It must wait for another operation to finish.
     Waits,
-    /// It would go there, as things are.
+    /// It would migrate to this host, in the current state.
     Leaves(HostId),
     /// It stays, for this reason.
     Stays(String),
 }
 
-/// What becomes of the VMs on `host` when it is drained: the same plan that is carried out.
+/// Plans the drain of `host`. Previews and the real drain both use this plan.
 #[must_use]
 pub fn evacuation(state: &State, host: HostId) -> Vec<(VmId, Fate)> {
     let mut hosts: Vec<Candidate> =
@@ -106,8 +106,8 @@ pub fn evacuation(state: &State, host: HostId) -> Vec<(VmId, Fate)> {
     fates
 }
 
-/// The guests that should begin now to leave hosts that are being drained, at most `limit`. One whose
-/// last attempt failed waits for a while.
+/// Returns at most `limit` VMs that should now begin to migrate off draining hosts. A VM whose last attempt failed is
+/// skipped for [`EVACUATION_PAUSE_MS`](limit::EVACUATION_PAUSE_MS).
 #[must_use]
 pub fn leavers(state: &State, limit: usize) -> Vec<VmId> {
     let draining = state.hosts.values().filter(|host| host.schedule == Schedule::Draining);
@@ -126,7 +126,7 @@ pub fn leavers(state: &State, limit: usize) -> Vec<VmId> {
         .collect()
 }
 
-/// The best host that can take what is wanted, of those that `also` lets through.
+/// Returns the best host that passes all filters and `also`.
 pub(super) fn best(
     hosts: &[Candidate],
     want: &Want,
@@ -141,6 +141,6 @@ pub(super) fn best(
             .max_by_key(|(index, host)| (score::score(host, want), std::cmp::Reverse(*index)))
             .map(|(index, _)| index)
     };
-    // What can be rented is looked at only when no machine of our own is left.
+    // Consider zones only if none of the cluster's own machines fits.
     pick(false).or_else(|| pick(true))
 }

@@ -1,4 +1,4 @@
-//! What every host is to one VM: the filters and the score of placement, one by one, for people.
+//! Explains placement to users: the result of the filters and the score of each host, for one VM.
 
 use std::cmp::Reverse;
 
@@ -6,30 +6,30 @@ use domain::{State, id::HostId, rental::Rental, vm::Vm};
 
 use super::{Candidate, Want, filter, score};
 
-/// What a host is to a VM.
+/// The result of evaluating one host for a VM.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Verdict {
     /// The host.
     pub host: HostId,
     /// Whether the VM's instance is on it.
     pub here: bool,
-    /// Every reason why it cannot take the VM; none when it can.
+    /// Every reason why it cannot take the VM; empty if it can.
     pub refusals: Vec<String>,
-    /// The free share of the scarcer of its CPU and memory, parts per million. Of the machines that can take the VM the
-    /// one with the most is chosen, or with the least if it is to be packed.
+    /// The free share of the scarcer of its CPU and memory, parts per million. Placement takes the suitable machine
+    /// with the highest free share, or the lowest for VMs that are to be packed.
     pub free_ppm: u64,
-    /// The machine that is rented there for the VM, or would be. None where nothing is rented.
+    /// The machine that is or would be rented there for the VM, if any.
     pub rental: Option<Rental>,
 }
 
-/// What each host would be to the VM if it were placed now, in the order in which they would be chosen:
-/// first those that can take it. What the VM takes of the host that it is on counts as free there.
+/// Evaluates every host as if the VM were placed now, and returns the results in order of preference, suitable hosts
+/// first. The VM's own allocation counts as free on its current host.
 #[must_use]
 pub fn verdicts(state: &State, vm: &Vm) -> Vec<Verdict> {
     let instance = state.instance_of(vm.id);
     let all: Vec<_> = state.hosts.values().map(|host| Candidate::of(state, host)).collect();
     let want = Want::of(state, vm, &[]);
-    // What is somewhere has its place already.
+    // A VM that is already placed need not keep the failover reserve.
     let want = if instance.is_some() { want } else { want.beside(state, vm, &all) };
     let mut verdicts: Vec<_> = state
         .hosts
