@@ -1,4 +1,4 @@
-# NovaCron. `make help` lists what can be made.
+# NovaCron. `make help` lists the targets.
 .DEFAULT_GOAL := help
 SHELL := /bin/bash
 
@@ -50,10 +50,10 @@ test: ## The tests that need only a compiler, in at most 15 minutes on 2 cores. 
 test-all: ## All tests, real VMs included; needs root, and installs Debian packages. LINTS=1 SEEDS=100
 	scripts/test-all
 
-# Runs begin with nodes of an earlier version, where there is one; it is made by the same recipe.
+# Fault runs start with nodes of the previous release, if scripts/previous has built it earlier in the same recipe.
 PREVIOUS = $$(test ! -x target/previous/novacron || echo --previous target/previous/novacron)
 
-# What people do to a cluster and no fault does: an upgrade beside fencing agents, and founding it anew beside the old disks.
+# Tests of planned admin actions: an upgrade with fencing agents enabled, and recreating a cluster over its old disks.
 PLANNED = a_planned_upgrade_costs_no_guest guests_outlive_their_cluster
 
 .PHONY: chaos
@@ -87,7 +87,7 @@ soak: ## The same for HOURS=2, in runs of half an hour that are summed; it goes 
 	scripts/previous
 	target/debug/chaos-tests soak --hours $(or $(HOURS),2) $(PREVIOUS)
 
-# Exit code 69 says that the servers cannot be installed here, and a line why.
+# Exit code 69 means that the servers cannot be installed here; a SKIPPED line gives the reason.
 STAND_INS = aws azure google hetzner proxmox
 .PHONY: clouds
 clouds: ## The drivers for clouds against the real services of OpenStack, and against what stands in for other clouds; needs PyPI the first time.
@@ -132,7 +132,7 @@ bench-growth: ## How it grows, with nodes, with VMs and over late links: writes 
 bench-entries: ## Whether the cost of any command grows with the cluster: one of each at 2,500 and at 20,000 VMs. About 5 minutes.
 	cargo bench -p novacron-domain --bench entries
 
-# The pages are committed as they are built, so that `cargo build` needs no Node.
+# The built pages are committed, so that `cargo build` does not need Node.
 .PHONY: web
 web: ## Build the dashboard's pages into web/dist; needs Node 18 and npm.
 	scripts/web build

@@ -1,4 +1,4 @@
-"""Requests to Azure, held to drivers/cloud/src/azure/model.txt: for scripts/azure-mock."""
+"""Checks requests against drivers/cloud/src/azure/model.txt, for scripts/azure-mock."""
 import json
 import os
 import re
@@ -14,7 +14,7 @@ class Refused(Exception):
 
 
 def read_model():
-    """By method and pattern of the path: the type of each field, and whether it is required."""
+    """Yields each call's method, path pattern and fields. A field has its type, and whether it is required."""
     with open(os.path.join(ROOT, "drivers/cloud/src/azure/model.txt")) as file:
         for call in file.read().split("\n\n")[1:]:
             first, *rows = call.strip().split("\n")
@@ -69,8 +69,8 @@ def check_request(method, path, query, body):
 
 
 def check_page(query, headers, data, size):
-    """Where a part of a blob of that size begins; nothing if the storage service would refuse it. It has no description there:
-    this is from Microsoft's page on Put Page."""
+    """Returns the offset of a page in a blob of `size` bytes, or None if the storage service would refuse it. The model does
+    not cover this call, so the checks follow Microsoft's documentation of Put Page."""
     range = re.fullmatch(r"bytes=(\d+)-(\d+)", headers.get("x-ms-range", ""))
     if not range or query.get("comp") != "page" or headers.get("x-ms-page-write") != "update":
         return None

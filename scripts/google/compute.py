@@ -1,5 +1,5 @@
-"""A small Compute Engine, which keeps what is made and changed as Google's documentation says: operations take time and may
-fail, a request id counts once, a disk lives as long as its machine if it is to."""
+"""A small model of Compute Engine that follows Google's documentation: operations take time and may fail, a request id is
+executed once, and a disk with autoDelete is deleted with its machine."""
 import base64
 import hashlib
 import json
@@ -12,7 +12,7 @@ from description import Refused, invalid
 
 PROJECT, EMAIL = "shop-1", "novacron@shop-1.iam.gserviceaccount.com"
 REGIONS = {"europe-west3": "abc", "europe-west4": "a", "us-central1": "abcf"}
-# CPUs, MiB, shared. A zone whose letter is in `full` has no room for it.
+# CPUs, MiB, whether the CPUs are shared, and the letters of the zones that have no capacity for the type.
 TYPES = {"e2-small": (2, 2048, True, ""), "e2-standard-2": (2, 8192, False, ""), "e2-standard-4": (4, 16384, False, ""),
          "n2d-standard-48": (48, 196608, False, "ab"), "n2d-standard-224": (224, 917504, False, ""),
          "t2a-standard-1": (1, 4096, False, "")}
@@ -22,7 +22,7 @@ NEVER_SPOT = {"n2d-standard-224"}
 PREEMPTED = "compute.instances.preempted"
 IMAGES = {"debian-cloud": {"debian-12-bookworm-v20261201": ("debian-12", 10)}, PROJECT: {"mine": ("", 15)}}
 CPUS_MAX = 200
-# Answers have pages of so many, whatever was asked for.
+# The largest page size, whatever the request asks for.
 PAGE = 3
 TAKES_SECONDS = 0.3
 
@@ -42,7 +42,7 @@ def number():
 
 
 def settle():
-    """Ends the operations whose time has come."""
+    """Completes the operations that are due."""
     for operation in operations.values():
         if operation["status"] != "DONE" and time.monotonic() >= operation["until"]:
             operation["status"], operation["progress"], operation["endTime"] = "DONE", 100, now()
@@ -130,7 +130,7 @@ def fingerprint(labels):
 
 
 def terms(wanted):
-    """On what terms a machine runs. Of those of a spot machine only a few can be chosen."""
+    """Returns a machine's scheduling options. Most of them are fixed for a spot machine."""
     if wanted.get("provisioningModel") != "SPOT":
         return {"provisioningModel": "STANDARD", "preemptible": False, "automaticRestart": True, **wanted}
     if wanted.get("automaticRestart") or wanted.get("onHostMaintenance") == "MIGRATE":
@@ -153,7 +153,7 @@ def insert(zone, body, query, **_):
     scheduling = terms(body.get("scheduling", {}))
     if scheduling["preemptible"] and machine in NEVER_SPOT:
         raise invalid(f"Invalid value for field 'resource.scheduling': machine type {machine} cannot be preemptible.")
-    # One that is there already is taken.
+    # Reuse an existing disk.
     disk = disks.get(place) or make_disk(zone, name, boot[0])
     outside = [{"kind": "compute#accessConfig", **of, "natIP": f"203.0.113.{len(instances) % 250 + 1}"}
                for of in body["networkInterfaces"][0].get("accessConfigs", [])]
@@ -176,7 +176,7 @@ def insert(zone, body, query, **_):
         if zone[-1] not in TYPES[machine][3]:
             instance["status"] = "RUNNING"
             return None
-        # The machine goes, and its disk stays: that has happened to others.
+        # The machine is deleted but its disk stays, as users have reported of the real service.
         del instances[place]
         disk["users"] = []
         return (503, "ZONE_RESOURCE_POOL_EXHAUSTED_WITH_DETAILS",
@@ -186,7 +186,7 @@ def insert(zone, body, query, **_):
 
 
 def turn(kind, between, after):
-    """An operation that changes what a machine does."""
+    """Returns the handler for an operation that changes a machine's status."""
     def change(zone, instance, **_):
         machine = existing(zone, instance)
         if machine["status"] != after:
@@ -234,7 +234,7 @@ def set_labels(zone, instance, body, **_):
 
 
 def simulate_maintenance(zone, instance, **_):
-    """A spot machine is taken back then. That is told by an operation which Google itself begins, and ends at once."""
+    """Preempts a spot machine. Like Google, it records that as a system operation that is done at once."""
     machine, target = existing(zone, instance), f"instances/{instance}"
 
     def taken():
@@ -252,7 +252,7 @@ def simulate_maintenance(zone, instance, **_):
 
 
 def spot_prices(region, body, **_):
-    """A year's prices of a spot machine. A CPU costs 3 tenths of a cent now."""
+    """Returns the price history of a spot machine. The current price is 0.3 cents per CPU."""
     wanted = body.get("instanceProperties", {})
     machine = wanted.get("machineType")
     if wanted.get("scheduling", {}).get("provisioningModel") != "SPOT" or machine not in TYPES or machine in NEVER_SPOT:
@@ -283,7 +283,7 @@ def get_operation(zone, operation, **_):
 
 
 def page(items, query, kind):
-    """A list's page, and the token of the next one: what is deleted meanwhile moves nothing to another page."""
+    """Returns a page of a list, with the token of the next. Deletions between requests move no item to another page."""
     place = lambda of: f"{of.get('zone', '')} {of['name']}"
     left = sorted((of for of in items if place(of) > query.get("pageToken", "")), key=place)
     size = min(int(query.get("maxResults", "500")), PAGE)
@@ -299,7 +299,7 @@ def listed(items, kind):
 
 
 def everywhere(what, table, field):
-    """A list over all zones. It filters by texts in this field, and takes no other filter."""
+    """Returns the handler for a list across all zones. It supports only equality filters on `field`."""
     def answer(query, **_):
         conditions = query.get("filter", "")
         wanted = re.findall(rf'\(?({field}) = "([^"]*)"\)?', conditions)
@@ -360,7 +360,7 @@ ANSWERS = {
 
 
 def act(method, names, query, body):
-    """Answers a request that agrees with the description."""
+    """Executes a request that has passed the schema checks."""
     known = ANSWERS.get(method["id"].removeprefix("compute."))
     if not known:
         raise Refused(501, "notImplemented", f"{method['id']} is not in this mock")

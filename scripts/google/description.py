@@ -1,5 +1,5 @@
-"""Google's own description of Compute Engine, compute.v1.json in google-api-python-client, and what follows from it for a
-request and its answer."""
+"""Checks requests and responses against Google's discovery document for Compute Engine: compute.v1.json in
+google-api-python-client."""
 import json
 import re
 from pathlib import Path
@@ -23,7 +23,8 @@ KINDS = {"object": dict, "array": list, "string": str, "boolean": bool, "integer
 
 
 def check(of, value, where, method=None):
-    """Whether a value is as described. Of a request's the method is named: it may not set what Google alone sets."""
+    """Raises Refused unless a value matches its schema. For a request, `method` is given and read-only fields are
+    refused."""
     if "$ref" in of:
         of = {**MODEL["schemas"][of["$ref"]], **{name: it for name, it in of.items() if name != "$ref"}}
     kind = KINDS.get(of["type"], object)
@@ -57,7 +58,7 @@ def methods(resources):
 
 
 def find(verb, path):
-    """The method that a request is for, with what the path names."""
+    """Returns the API method of a request, and its path parameters."""
     for method in METHODS:
         found = method["httpMethod"] == verb and method["regex"].fullmatch(path)
         if found:
@@ -71,7 +72,7 @@ def routes():
         yield {**method, "regex": re.compile(pattern)}
 
 
-# Literal paths come first: `images/family/x` is no image called `family`.
+# Literal paths come first: `images/family/x` is not an image called `family`.
 METHODS = sorted(routes(), key=lambda method: method["path"].count("{"))
 
 
@@ -87,7 +88,7 @@ def parameters(method, names, query):
 
 
 def selection(text):
-    """`a,b(c,d/e)` as a tree."""
+    """Parses a field selection such as `a,b(c,d/e)` into a tree."""
     tree, at, name = {}, 0, ""
 
     def add(path, below):
@@ -116,7 +117,7 @@ def selection(text):
 
 
 def select(tree, of, value):
-    """Only the fields that were asked for; each must be in the description, also where there is nothing."""
+    """Returns only the selected fields. Each must be in the schema, even if it has no value."""
     if not tree:
         return value
     if "$ref" in of:
