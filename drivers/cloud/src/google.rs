@@ -110,7 +110,7 @@ impl Google {
         }
     }
 
-    /// Deletes a resource. A missing one is no error.
+    /// Deletes a resource. Succeeds if it is already missing.
     async fn end(&self, call: &Call) -> Result<(), DriverError> {
         match self.session.ask::<Operation>(call).await {
             Err(error) if error.kind != ErrorKind::NotFound => Err(error),

@@ -1,7 +1,8 @@
-//! The driver for EC2 against moto: `make clouds`, or `scripts/clouds --aws cargo test -p novacron-driver-cloud --test aws`.
+//! Tests the EC2 driver against moto: `make clouds`, or
+//! `scripts/clouds --aws cargo test -p novacron-driver-cloud --test aws`.
 //!
-//! That script says in `CLOUDS_AWS` where moto listens, and in `CLOUDS_PYTHON` which Python has boto3. With that, AWS' own
-//! client, is read back what the driver has made.
+//! The script sets `CLOUDS_AWS` to moto's URL and `CLOUDS_PYTHON` to a Python with boto3. The tests use boto3 to read
+//! back what the driver has created.
 #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 #![allow(clippy::print_stdout, reason = "one that cannot run says so")]
 
@@ -23,11 +24,11 @@ use newtype_uuid::GenericUuid;
 use uuid::Uuid;
 
 const REGION: &str = "eu-central-1";
-/// One of the images that moto has; its volume has 15 GiB, and outlives its machine.
+/// One of moto's images. Its volume has 15 GiB, and by default outlives the machine.
 const IMAGE: &str = "ami-12c6146b";
 const FILE: &[u8] = b"[default]\naws_access_key_id = any\naws_secret_access_key = any\n";
 
-/// What boto3 says of a machine: type, token, volume, tags.
+/// A boto3 script that prints a machine's settings, volume and tags.
 const READ_BACK: &str = r#"
 import sys, boto3
 url, region, id = sys.argv[1:]
@@ -43,7 +44,7 @@ for tags in machine["Tags"], volume["Tags"]:
     print(*sorted(tag["Key"] + "=" + tag["Value"] for tag in tags))
 "#;
 
-/// Has boto3 make a machine that is called `legacy`.
+/// A boto3 script that creates a machine named `legacy`.
 const MAKE: &str = r#"
 import sys, boto3
 url, region, image = sys.argv[1:]
@@ -78,7 +79,7 @@ async fn ours(cloud: &dyn Cloud, key: &Key) -> Vec<Machine> {
     machines.filter(|of| of.key.as_ref() == Some(key) && of.state != State::Ended).collect()
 }
 
-/// Asks moto itself: what listens before it is part of this process, which waits for the answer.
+/// Queries moto directly: the proxy runs in this process, which blocks while it waits.
 fn read_back(id: &str) -> String {
     boto3(READ_BACK, &[REGION, id])
 }
@@ -92,7 +93,7 @@ fn boto3(program: &str, arguments: &[&str]) -> String {
     String::from_utf8(told.stdout).unwrap()
 }
 
-/// A region, if moto runs.
+/// Opens a region, if moto is running.
 async fn open(region: &str) -> Option<Arc<dyn Cloud>> {
     let Ok(moto) = std::env::var("CLOUDS_AWS") else {
         println!("SKIPPED: the driver for AWS: run `make clouds`");
@@ -120,7 +121,7 @@ async fn a_zone_conforms() {
 }
 
 #[tokio::test]
-async fn rents_a_machine_once_and_ends_it() {
+async fn machine_is_rented_once_and_deleted() {
     let Some(cloud) = open(REGION).await else { return };
 
     let account = cloud.account().await.unwrap();
@@ -178,7 +179,7 @@ async fn rents_a_machine_once_and_ends_it() {
     assert_eq!(cloud.machine(id).await.unwrap().state, State::Ended);
     assert_eq!(cloud.create(&wanted).await.unwrap_err().kind, ErrorKind::Capacity);
     for other in &others {
-        // By its key alone, as after an answer that was lost.
+        // By key alone, as after a lost response.
         cloud.delete(&other.key, None).await.unwrap();
         assert_eq!(ours(&*cloud, &other.key).await, []);
     }

@@ -1,8 +1,8 @@
-//! The driver for Azure against a stand-in: `make clouds`, or `scripts/clouds --azure cargo test -p novacron-driver-cloud
-//! --test azure`.
+//! Tests the Azure driver against a mock: `make clouds`, or
+//! `scripts/clouds --azure cargo test -p novacron-driver-cloud --test azure`.
 //!
-//! That script says in `CLOUDS_AZURE` where it listens, and in `CLOUDS_PYTHON` which Python has Microsoft's own clients. These
-//! must get along with the stand-in first, and then read back what the driver has made.
+//! The script sets `CLOUDS_AZURE` to the mock's URL and `CLOUDS_PYTHON` to a Python with Microsoft's clients. These
+//! first validate the mock, then read back what the driver has created.
 #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 #![allow(clippy::print_stdout, reason = "one that cannot run says so")]
 
@@ -30,7 +30,7 @@ use uuid::Uuid;
 const IMAGE: &str = "Debian:debian-12:12-gen2:latest";
 const SIZE: &str = "Standard_D2as_v5";
 
-/// What Microsoft's clients say: of the stand-in, of a machine, or of a resource group.
+/// Runs Microsoft's clients: to validate the mock, or to print the machine or resource group `id`.
 fn ask_clients(url: &str, id: Option<&str>) -> String {
     let python = std::env::var("CLOUDS_PYTHON").unwrap_or_else(|_| "python3".to_owned());
     let script = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/azure/client.py");
@@ -48,7 +48,7 @@ fn open(url: &str, region: &str, password: &str) -> Arc<dyn Cloud> {
     cloud::open(Kind::Azure, &credentials, url, region).unwrap()
 }
 
-/// Waits until a machine is in a state, or there is none.
+/// Waits until a machine is in a state, or with `None` until it is deleted.
 async fn until(cloud: &dyn Cloud, id: &str, state: Option<State>) -> Option<Machine> {
     let end = Instant::now() + Duration::from_secs(30);
     loop {
@@ -85,7 +85,7 @@ fn wanted(machine: &str) -> Wanted {
     }
 }
 
-/// One after the other: Microsoft's clients count all that there is.
+/// The cases run in sequence, since Microsoft's clients count all resources.
 #[tokio::test]
 async fn the_driver_and_microsofts_clients_agree() {
     let Ok(url) = std::env::var("CLOUDS_AZURE") else {
@@ -101,13 +101,13 @@ async fn the_driver_and_microsofts_clients_agree() {
     let terms = Terms {
         zone: "westeurope-1",
         good: (SIZE, IMAGE),
-        // There is no room for it, and something is left of it.
+        // The mock has no capacity for this type, and leaves resources behind.
         bad: ("Standard_D96as_v5", IMAGE),
         legacy: Some("legacy"),
         patience: Duration::from_secs(30),
     };
     conformance::run(open(&url, "westeurope", "secret"), terms).await.unwrap();
-    // What is not deleted with it at Azure is not deleted by us.
+    // The driver keeps those resources of the adopted machine that Azure does not delete with it.
     assert_eq!(ask_clients(&url, Some("shop")), "legacy-card legacy-data legacy-ip\n");
     conformance::run_spot(open(&url, "westeurope", "secret"), terms).await.unwrap();
 }
@@ -121,7 +121,7 @@ async fn a_machine_has_a_disk_that_was_uploaded(url: &str) {
         cloud.images().unwrap().upload("tiny", &disk, content).await.unwrap()
     };
     let image = upload(&bytes).await;
-    // It is there, and nothing is read.
+    // The image exists, so the content is not read.
     assert_eq!(upload(b"").await, image);
     assert_eq!(ask_clients(url, Some("novacron")), "\n", "the disk of the upload is left");
     let wanted = Wanted { image, ..wanted(SIZE) };
@@ -141,7 +141,7 @@ async fn rents_a_machine_once_and_ends_it(url: &str) {
     assert_eq!(offer.spot_price_micros_per_hour, 21_630);
 
     let wanted = wanted(SIZE);
-    // The first one makes the network, which may take too long for the lease.
+    // The first request creates the network, which may exceed the change's deadline.
     let made = match cloud.create(&wanted).await {
         Err(error) if error.kind == ErrorKind::Transient => cloud.create(&wanted).await,
         made => made,
@@ -166,7 +166,7 @@ async fn rents_a_machine_once_and_ends_it(url: &str) {
     assert_eq!(cloud.console_log(&id).await.unwrap(), b"Linux version 6.1\n");
     cloud.stop(&id, false).await.unwrap();
     until(&*cloud, &id, Some(State::Stopped)).await;
-    // There is no room for that type, and the machine can be started again with another one.
+    // There is no capacity for this type. The machine can still be started with another one.
     cloud.resize(&id, "Standard_D96as_v5").await.unwrap();
     assert_eq!(cloud.start(&id).await.unwrap_err().kind, ErrorKind::Capacity);
     assert_eq!(cloud.machine(&id).await.unwrap().state, State::Stopped);
@@ -174,7 +174,7 @@ async fn rents_a_machine_once_and_ends_it(url: &str) {
     cloud.start(&id).await.unwrap();
     let machine = until(&*cloud, &id, Some(State::Running)).await.unwrap();
     assert_eq!(machine.machine, "Standard_E2as_v5");
-    // By its key alone, as after an answer that was lost.
+    // By key alone, as after a lost response.
     cloud.delete(&key, None).await.unwrap();
     until(&*cloud, &id, None).await;
     assert_eq!(ours(&*cloud, &key).await, []);

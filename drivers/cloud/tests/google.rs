@@ -1,8 +1,8 @@
-//! The driver for Google against a mock that goes by Google's own description of its API: `make clouds`, or `scripts/clouds
-//! --google cargo test -p novacron-driver-cloud --test google`.
+//! Tests the Google driver against a mock built from Google's API description: `make clouds`, or
+//! `scripts/clouds --google cargo test -p novacron-driver-cloud --test google`.
 //!
-//! That script says in `CLOUDS_GOOGLE` where the mock listens, and in `CLOUDS_PYTHON` which Python has Google's own client. This
-//! tells whether the mock is right, and reads back what the driver has made.
+//! The script sets `CLOUDS_GOOGLE` to the mock's URL and `CLOUDS_PYTHON` to a Python with Google's client. That client
+//! validates the mock, and reads back what the driver has created.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test that cannot go on fails")]
 #![allow(clippy::print_stdout, reason = "one that cannot run says so")]
 
@@ -22,7 +22,7 @@ use uuid::Uuid;
 
 const REGION: &str = "europe-west3";
 const DEBIAN: &str = "projects/debian-cloud/global/images/debian-12-bookworm-v20261201";
-/// Looks at a machine, one each 100 ms, before it is given up.
+/// Maximum polls of a machine, 100 ms apart.
 const LOOKS_MAX: u32 = 300;
 
 fn wanted(since: u64, machine: &str) -> Wanted {
@@ -41,7 +41,7 @@ fn wanted(since: u64, machine: &str) -> Wanted {
     }
 }
 
-/// What Google's own client says.
+/// Runs Google's client and returns its output.
 fn client(arguments: &[&str]) -> String {
     let variable = |name| std::env::var(name).unwrap();
     let program = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/google/client.py");
@@ -54,7 +54,7 @@ fn client(arguments: &[&str]) -> String {
     String::from_utf8(told.stdout).unwrap()
 }
 
-/// A region, if the mock runs.
+/// Opens a region, if the mock is running.
 fn open(region: &str) -> Option<Arc<dyn Cloud>> {
     let Ok(url) = std::env::var("CLOUDS_GOOGLE") else {
         println!("SKIPPED: the driver for Google: run `make clouds`");
@@ -76,7 +76,7 @@ async fn until(cloud: &dyn Cloud, id: &str, state: State) -> Machine {
     panic!("{id} does not get {state:?}");
 }
 
-/// Ends all that a key has, and looks until nothing of it is left.
+/// Deletes everything under a key, repeating until no machine of it is listed.
 async fn end(cloud: &dyn Cloud, key: &Key) {
     for _ in 0..LOOKS_MAX {
         cloud.delete(key, None).await.unwrap();
@@ -96,7 +96,7 @@ fn refused<T: std::fmt::Debug>(answer: Result<T, DriverError>, kind: ErrorKind, 
     assert!(is_expected, "{error}, not {kind:?}: {message}");
 }
 
-/// Else nothing that the driver does with the mock would prove anything.
+/// Otherwise the driver's tests against the mock would prove nothing.
 #[test]
 fn googles_own_client_accepts_the_mock() {
     if open("us-central1").is_some() {
@@ -112,7 +112,7 @@ async fn a_zone_conforms() {
     let terms = Terms {
         zone: "europe-west4-a",
         good: ("e2-small", DEBIAN),
-        // The zone has no room for it: Google says so in an operation.
+        // The zone has no capacity for this type, which Google reports in the operation.
         bad: ("n2d-standard-48", DEBIAN),
         legacy: Some("legacy"),
         patience: Duration::from_secs(60),
@@ -122,7 +122,7 @@ async fn a_zone_conforms() {
 }
 
 #[tokio::test]
-async fn rents_a_machine_once_and_ends_it() {
+async fn machine_is_rented_once_and_deleted() {
     let Some(cloud) = open(REGION) else { return };
     let cloud = &*cloud;
     let account = cloud.account().await.unwrap();
@@ -181,7 +181,7 @@ async fn rents_a_machine_once_and_ends_it() {
 }
 
 #[tokio::test]
-async fn a_spot_machine_that_is_taken_back_is_told_from_one_that_has_ended() {
+async fn preempted_spot_machine_is_distinguished_from_a_stopped_one() {
     let Some(cloud) = open("us-central1") else { return };
     for taken_back in [true, false] {
         let zone = "us-central1-c".to_owned();
@@ -200,7 +200,7 @@ async fn a_spot_machine_that_is_taken_back_is_told_from_one_that_has_ended() {
 }
 
 #[tokio::test]
-async fn what_is_refused_has_a_reason_and_leaves_nothing() {
+async fn refusals_have_a_reason_and_leave_no_resources() {
     let Some(cloud) = open("us-central1") else { return };
     let of = |machine: &str, zone: &str| Wanted { zone: zone.to_owned(), ..wanted(1, machine) };
     let lost = Wanted { image: "none".to_owned(), ..of("e2-small", "us-central1-a") };
@@ -210,8 +210,8 @@ async fn what_is_refused_has_a_reason_and_leaves_nothing() {
     let large = of("n2d-standard-224", "us-central1-b");
     refused(cloud.create(&large).await, ErrorKind::Quota, "Quota 'CPUS' exceeded");
 
-    // Google leaves the disk, which the driver deletes. A second request fails anew: Google would repeat the answer to the
-    // first.
+    // Google leaves the disk, which the driver deletes. The retry must fail afresh, although Google would replay the
+    // first response.
     let full = of("n2d-standard-48", "us-central1-b");
     for _ in 0..2 {
         refused(cloud.create(&full).await, ErrorKind::Capacity, "enough resources");

@@ -1,8 +1,8 @@
-//! The driver for Hetzner Cloud against cloudalone: `make clouds`, or
+//! Tests the Hetzner Cloud driver against cloudalone: `make clouds`, or
 //! `scripts/clouds --hetzner cargo test -p novacron-driver-cloud --test hetzner`.
 //!
-//! That script says in `CLOUDS_HETZNER` where cloudalone listens, and in `CLOUDS_PYTHON` which Python has hcloud. With that,
-//! Hetzner's own client, is read back what the driver has made.
+//! The script sets `CLOUDS_HETZNER` to cloudalone's URL and `CLOUDS_PYTHON` to a Python with hcloud, Hetzner's client.
+//! The tests use it to read back what the driver has created.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test that cannot go on fails")]
 #![allow(clippy::print_stdout, reason = "one that cannot run says so")]
 
@@ -32,10 +32,10 @@ use uuid::Uuid;
 const REGION: &str = "eu-central";
 const ZONE: &str = "abilian";
 const IMAGE: &str = "debian-13";
-/// Looks until a machine must be as expected. The driver takes its time between them.
+/// Maximum polls of a machine. The driver's rate limiter spaces them.
 const LOOKS_MAX: usize = 200;
 
-/// What hcloud says of a machine.
+/// An hcloud script that prints a machine.
 const READ_BACK: &str = r#"
 import sys, hcloud
 url, name = sys.argv[1:]
@@ -44,7 +44,7 @@ print(server.id, server.status, server.server_type.name, server.image.name)
 print(*sorted(key + "=" + value for key, value in server.labels.items()))
 "#;
 
-/// There is one project, and each test wants it for itself.
+/// Serializes the tests, which share one project.
 static TURN: Mutex<()> = Mutex::const_new(());
 
 struct Test {
@@ -53,7 +53,7 @@ struct Test {
     cloud: Arc<dyn Cloud>,
 }
 
-/// The project, if cloudalone runs.
+/// Opens the project, if cloudalone is running.
 async fn start() -> Option<Test> {
     let Ok(cloudalone) = std::env::var("CLOUDS_HETZNER") else {
         println!("SKIPPED: the driver for Hetzner Cloud: run `make clouds`");
@@ -130,7 +130,7 @@ async fn a_zone_conforms() {
 }
 
 #[tokio::test]
-async fn rents_a_machine_once_and_ends_it() {
+async fn machine_is_rented_once_and_deleted() {
     let Some(test) = start().await else { return };
     let cloud = &test.cloud;
     for _ in 0..2 {
@@ -149,7 +149,7 @@ async fn rents_a_machine_once_and_ends_it() {
     }
     let wanted = wanted(8);
     let made = cloud.create(&wanted).await.unwrap();
-    // As after an answer that was lost.
+    // A retry, as after a lost response.
     assert_eq!(cloud.create(&wanted).await.unwrap().id, made.id);
     let machines = cloud.machines().await.unwrap();
     let ours = machines.iter().filter(|machine| machine.key == Some(wanted.key));

@@ -1,7 +1,7 @@
-//! The driver against the released services of OpenStack: `make clouds`, or `scripts/clouds cargo test -p novacron-driver-cloud
-//! --test openstack`.
+//! Tests the driver against released OpenStack services: `make clouds`, or
+//! `scripts/clouds cargo test -p novacron-driver-cloud --test openstack`.
 //!
-//! That script says in `CLOUDS` where they are. What the driver has made is read back by OpenStack's own client.
+//! The script sets `CLOUDS` to their directory. OpenStack's own client reads back what the driver has created.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test that cannot go on fails")]
 #![allow(clippy::print_stdout, reason = "one that cannot run says so")]
 
@@ -29,7 +29,7 @@ use serde_json::{Value, json};
 use tokio::sync::{Mutex, MutexGuard};
 use uuid::Uuid;
 
-/// Looks at a machine, one each 100 ms, before it is given up.
+/// Maximum polls of a machine, 100 ms apart.
 const LOOKS_MAX: u32 = 600;
 
 struct Account {
@@ -40,7 +40,7 @@ struct Account {
 }
 
 impl Account {
-    /// What OpenStack's client says of an expression in Python.
+    /// Evaluates a Python expression with OpenStack's client.
     fn client(&self, expression: &str) -> Value {
         let program = "import json, sys, openstack; cloud = openstack.connect(cloud='local'); \
                        print(json.dumps(eval(sys.argv[1])))";
@@ -69,7 +69,7 @@ impl Account {
         }
     }
 
-    /// Looks until a machine is in a state.
+    /// Polls until a machine is in a state.
     async fn until(&self, id: &str, state: State) -> Machine {
         for _ in 0..LOOKS_MAX {
             let machine = self.cloud.machine(id).await.unwrap();
@@ -81,7 +81,7 @@ impl Account {
         panic!("{id} does not get {state:?}: {:?}", self.cloud.machine(id).await);
     }
 
-    /// Looks until there is no machine of a key.
+    /// Polls until no machine has the key.
     async fn until_gone(&self, key: Key) {
         for _ in 0..LOOKS_MAX {
             if !self.cloud.machines().await.unwrap().iter().any(|machine| machine.key == Some(key))
@@ -94,10 +94,10 @@ impl Account {
     }
 }
 
-/// One test at a time: they count what is in the account, and change its quota.
+/// Serializes the tests, which count the account's resources and change its quota.
 static TURN: Mutex<()> = Mutex::const_new(());
 
-/// The services, if they run.
+/// Opens the account, if the services are running.
 async fn account() -> Option<Account> {
     let Some(directory) = std::env::var_os("CLOUDS").map(PathBuf::from) else {
         println!("SKIPPED: the driver for OpenStack: run `make clouds`");
@@ -110,7 +110,7 @@ async fn account() -> Option<Account> {
     Some(account)
 }
 
-/// Rents a machine. Before the first one the driver has to ask for much, and may rather be asked again.
+/// Rents a machine, with one retry: the lookups before the first one may exceed the change's deadline.
 async fn rent(cloud: &dyn Cloud, wanted: &Wanted) -> Result<Machine, DriverError> {
     match cloud.create(wanted).await {
         Err(error) if error.kind == ErrorKind::Transient => cloud.create(wanted).await,
@@ -118,7 +118,7 @@ async fn rent(cloud: &dyn Cloud, wanted: &Wanted) -> Result<Machine, DriverError
     }
 }
 
-/// Opens a region with what clouds.yaml says after an edit.
+/// Opens a region with an edited clouds.yaml.
 fn open(directory: &Path, edit: impl Fn(String) -> String, region: &str) -> Arc<dyn Cloud> {
     let file = edit(std::fs::read_to_string(directory.join("clouds.yaml")).unwrap());
     let credentials = cloud::read(Kind::OpenStack, file.as_bytes(), "").unwrap();
@@ -134,7 +134,7 @@ fn refused<T: std::fmt::Debug>(answer: Result<T, DriverError>, kind: ErrorKind, 
 }
 
 #[tokio::test]
-async fn a_machine_is_rented_changed_and_ended() {
+async fn machine_is_rented_changed_and_deleted() {
     let Some(account) = account().await else { return };
     let cloud = &account.cloud;
     let known = cloud.account().await.unwrap();
@@ -145,7 +145,7 @@ async fn a_machine_is_rented_changed_and_ended() {
     let names: Vec<_> = offers.iter().map(|offer| offer.machine.as_str()).collect();
     assert_eq!(names, ["small", "large", "enormous"]);
 
-    // A second request rents a second machine. Both are listed at once, and whoever ends the key ends both.
+    // A second request rents a second machine. Both are listed at once, and deleting by key removes both.
     let wanted = account.wanted(7, "small");
     let made = rent(&**cloud, &wanted).await.unwrap();
     let second = cloud.create(&wanted).await.unwrap();
@@ -210,7 +210,7 @@ async fn a_machine_is_rented_changed_and_ended() {
     assert_eq!(account.client("len(list(cloud.network.ports()))"), 0);
 }
 
-/// Else it would be taken for somebody else's, and rented again.
+/// Otherwise it would count as foreign, and be rented again.
 #[tokio::test]
 async fn a_machine_is_never_listed_without_its_key() {
     let Some(account) = account().await else { return };
@@ -244,7 +244,7 @@ async fn a_zone_conforms() {
     let Some(account) = account().await else { return };
     let image = account.image.as_str();
     let patience = Duration::from_secs(120);
-    // So that nova takes the request for the enormous machine, and fails to make it.
+    // Lift the quota, so that nova accepts the enormous machine and then fails to build it.
     account.client("cloud.set_compute_quotas('admin', cores=-1, ram=-1)");
     let terms = Terms {
         zone: "nova",
@@ -257,7 +257,7 @@ async fn a_zone_conforms() {
 }
 
 #[tokio::test]
-async fn what_is_refused_has_a_reason() {
+async fn refusals_have_a_reason() {
     let Some(account) = account().await else { return };
     let cloud = &account.cloud;
     refused(
@@ -268,7 +268,7 @@ async fn what_is_refused_has_a_reason() {
     let lost = Wanted { image: Uuid::nil().to_string(), ..account.wanted(1, "small") };
     refused(rent(&**cloud, &lost).await, ErrorKind::Permanent, "image");
 
-    // nova takes the request, and finds no host for it later.
+    // nova accepts the request, and later finds no host.
     account.client("cloud.set_compute_quotas('admin', cores=-1, ram=-1)");
     let wanted = account.wanted(1, "enormous");
     let made = rent(&**cloud, &wanted).await.unwrap();
@@ -298,7 +298,7 @@ async fn a_disk_is_uploaded_once_and_boots() {
         let content = Box::pin(Cursor::new(bytes.to_vec()));
         cloud.images().unwrap().upload("tiny", &disk, content).await
     };
-    // The node dies amid the first upload. The next one goes on with the image that is there.
+    // The first upload is cut short, as by a crash. The next one reuses the image.
     assert_eq!(upload(&bytes[..1 << 20]).await.unwrap_err().kind, ErrorKind::Ambiguous);
     account.image = upload(&bytes).await.unwrap();
     assert_eq!(upload(&bytes).await.unwrap(), account.image);
@@ -317,7 +317,7 @@ async fn a_disk_is_uploaded_once_and_boots() {
 }
 
 #[tokio::test]
-async fn of_several_networks_one_has_to_be_marked() {
+async fn several_networks_need_a_default() {
     let Some(account) = account().await else { return };
     let network = "cloud.network.create_network(name='two').id";
     let subnet = format!(

@@ -1,8 +1,8 @@
-//! The driver for Proxmox VE against fakepve: `make clouds`, or `scripts/clouds --proxmox cargo test -p novacron-driver-cloud
-//! --test proxmox`.
+//! Tests the Proxmox VE driver against fakepve: `make clouds`, or
+//! `scripts/clouds --proxmox cargo test -p novacron-driver-cloud --test proxmox`.
 //!
-//! That script says in `CLOUDS_PROXMOX` where fakepve listens, in `CLOUDS_PROXMOX_CERTIFICATE` which file has its certificate, and
-//! in `CLOUDS_PYTHON` which Python has proxmoxer. With that client is read back what the driver has made.
+//! The script sets `CLOUDS_PROXMOX` to fakepve's URL, `CLOUDS_PROXMOX_CERTIFICATE` to its certificate file, and
+//! `CLOUDS_PYTHON` to a Python with proxmoxer. The tests use proxmoxer to read back what the driver has created.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test that cannot go on fails")]
 #![allow(clippy::print_stdout, reason = "one that cannot run says so")]
 
@@ -44,7 +44,7 @@ pve = proxmoxer.ProxmoxAPI(url.hostname, port=url.port, user="root@pam", passwor
 print(json.dumps(pve.nodes("pve1").qemu(sys.argv[1]).config.get()))
 "#;
 
-/// A person has made it as a copy of a machine of NovaCron.
+/// A script that tags a VM as if a user had cloned it from a NovaCron machine.
 const COPY: &str = r#"
 import os, sys, urllib.parse, uuid, proxmoxer
 url = urllib.parse.urlsplit(os.environ["CLOUDS_PROXMOX"])
@@ -64,7 +64,7 @@ fn open(url: &str, file: &str) -> Arc<dyn Cloud> {
     cloud::open(Kind::Proxmox, &credentials, url, REGION).unwrap()
 }
 
-/// Where fakepve listens, if it runs.
+/// Returns fakepve's URL, if it is running.
 fn upstream() -> Option<String> {
     let url = std::env::var("CLOUDS_PROXMOX").ok();
     if url.is_none() {
@@ -73,7 +73,7 @@ fn upstream() -> Option<String> {
     url
 }
 
-/// What proxmoxer says of a VM.
+/// Runs a proxmoxer script on a VM, and parses its output.
 fn client(program: &str, id: &str) -> Value {
     let python = std::env::var("CLOUDS_PYTHON").unwrap_or_else(|_| "python3".to_owned());
     let told = Command::new(python).args(["-c", program, id]).output().unwrap();
@@ -103,7 +103,7 @@ async fn ours(cloud: &dyn Cloud, key: &Key) -> Vec<Machine> {
     machines.filter(|machine| machine.key.as_ref() == Some(key)).collect()
 }
 
-/// Asks again while the template is still being copied.
+/// Creates a machine, retrying while the template is being cloned.
 async fn insist(cloud: &dyn Cloud, wanted: &Wanted) -> Machine {
     for _ in 0..100 {
         match cloud.create(wanted).await {
@@ -116,7 +116,7 @@ async fn insist(cloud: &dyn Cloud, wanted: &Wanted) -> Machine {
 }
 
 #[tokio::test]
-async fn machines_are_rented_once_and_ended() {
+async fn machines_are_rented_once_and_deleted() {
     let Some(upstream) = upstream() else { return };
     let pve = Pve::before(upstream, &certificate()).await;
     client(COPY, "101");
@@ -128,7 +128,7 @@ async fn machines_are_rented_once_and_ended() {
         patience: Duration::from_secs(30),
     };
     conformance::run(open(&pve.url, TOKEN), terms).await.unwrap();
-    // Only now: the suite counts all machines.
+    // After the suite, which counts all machines.
     rents_one(&pve).await;
     rents_one_of_an_uploaded_disk(&pve).await;
 }
@@ -144,7 +144,7 @@ async fn rents_one_of_an_uploaded_disk(pve: &Pve) {
     };
     let image = upload().await;
     assert_eq!(upload().await, image);
-    // fakepve calls no drive as Proxmox VE calls those for cloud-init.
+    // No user data: fakepve does not name its cloud-init drives as Proxmox VE does.
     let wanted = Wanted { image, user_data: Vec::new(), ..wanted(9) };
     let made = insist(&*cloud, &wanted).await;
     let found = ours(&*cloud, &wanted.key).await;
@@ -164,7 +164,7 @@ async fn rents_one(pve: &Pve) {
     let wanted = wanted(8);
     pve.loses.store(true, Ordering::Relaxed);
     assert_eq!(cloud.create(&wanted).await.unwrap_err().kind, ErrorKind::Ambiguous);
-    // What is there was copied and no more, so it is not listed as ours.
+    // The VM was only cloned, so it is not listed as ours.
     assert_eq!(ours(&*cloud, &wanted.key).await, []);
     let made = insist(&*cloud, &wanted).await;
     assert_eq!(cloud.create(&wanted).await.unwrap().id, made.id);
@@ -199,9 +199,9 @@ async fn rents_one(pve: &Pve) {
     assert_eq!((theirs.name.as_str(), theirs.key), ("theirs", None));
 }
 
-/// Without a certificate that counts no token leaves this machine. fakepve knows none, and refuses it.
+/// The token is sent only to a trusted certificate. fakepve knows no tokens, so `Auth` shows that it was sent.
 #[tokio::test]
-async fn a_cluster_shows_its_own_certificate() {
+async fn token_is_sent_only_if_the_certificate_is_trusted() {
     let Some(url) = upstream() else { return };
     let pem = String::from_utf8(certificate()).unwrap();
     let der = CertificateDer::from_pem_slice(pem.as_bytes()).unwrap();

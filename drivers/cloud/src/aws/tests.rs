@@ -1,4 +1,4 @@
-//! EC2's requests and answers as data.
+//! Tests of EC2 request building and response parsing, without a server.
 
 use std::collections::BTreeMap;
 
@@ -60,7 +60,7 @@ fn run_spot() -> Query {
 }
 
 #[test]
-fn asks_for_a_machine_that_is_rented_once_and_ends_with_its_disks() {
+fn launch_request_has_a_client_token_and_deletes_disks_on_termination() {
     let told = run("t3a.small", 8 * 1024 + 1).parameters;
     let told: Vec<String> = told.iter().map(|(name, value)| format!("{name}={value}")).collect();
     let key = key().to_string();
@@ -105,7 +105,7 @@ fn asks_for_a_machine_that_is_rented_once_and_ends_with_its_disks() {
 }
 
 #[test]
-fn asks_for_a_spot_machine_that_ends_when_it_is_taken_back() {
+fn spot_request_terminates_on_preemption() {
     let told = run_spot().body();
     let expected = "&InstanceInitiatedShutdownBehavior=terminate&InstanceMarketOptions.MarketType=spot\
         &InstanceMarketOptions.SpotOptions.MaxPrice=1.050000\
@@ -114,7 +114,7 @@ fn asks_for_a_spot_machine_that_ends_when_it_is_taken_back() {
     assert!(told.contains(expected), "{told}");
 }
 
-/// The requests to EC2, each with all that it can have.
+/// Builds every EC2 request, each with all its optional parameters.
 fn every() -> Vec<Query> {
     vec![
         query::zones(),
@@ -165,7 +165,7 @@ fn every_request_agrees_with_the_vendors_description() {
         }
         let names: Vec<String> = query.parameters.iter().map(|(name, _)| general(name)).collect();
         for row in known.iter().filter(|row| row.get(2) == Some(&"required")) {
-            // Fields of a structure are required where there is the structure.
+            // A structure's fields are required only if the structure is present.
             let of = row[0].trim_end_matches(".N").rsplit_once('.').map_or("", |(of, _)| of);
             let wanted = names.iter().any(|name| name.starts_with(of));
             let there = names.iter().any(|name| name.starts_with(row[0]));
@@ -175,11 +175,11 @@ fn every_request_agrees_with_the_vendors_description() {
 }
 
 #[test]
-fn reads_machines_ours_and_others() {
+fn own_and_foreign_machines_are_parsed() {
     let page = |token: &str| -> Reservations {
         quick_xml::de::from_str(&INSTANCES.replace("TOKEN", token)).unwrap()
     };
-    // A copy that a person made has the same tags.
+    // A user's copy has the same tags.
     let mut copied = page("theirs").reservation_set.item.remove(0).instances_set.item;
     assert_eq!(Machine::from(copied.remove(0)).key, None);
     let page = page(&key().to_string());
@@ -231,7 +231,7 @@ fn reads_machines_ours_and_others() {
 }
 
 #[test]
-fn tells_what_matters_to_the_vm_of_an_adopted_machine() {
+fn examination_reports_lost_features_and_obstacles() {
     let instance = |more: &str| {
         let text = format!(
             "<DescribeInstancesResponse><reservationSet><item><instancesSet><item><instanceId>i-1</instanceId>\
@@ -292,7 +292,7 @@ fn reads_zones_and_types() {
 }
 
 #[test]
-fn tells_what_a_refusal_means() {
+fn refusals_map_to_error_kinds() {
     let check =
         |query: &Query, status: u16, code: &str, message: &str, kind: ErrorKind, part: &str| {
             let error = format!("<Error><Code>{code}</Code><Message>{message}</Message></Error>");
@@ -342,7 +342,7 @@ fn tells_what_a_refusal_means() {
         ErrorKind::Permanent,
         "the right ec2:StartInstances is",
     );
-    // Without this one nothing can be done at all.
+    // Without this permission the driver can do nothing, so it is `Auth`.
     let list = query::instances();
     let part = "the right ec2:DescribeInstances is";
     check(&list, 403, "UnauthorizedOperation", old, ErrorKind::Auth, part);

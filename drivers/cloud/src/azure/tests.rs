@@ -1,4 +1,4 @@
-//! Every request to Azure, held to what its own specifications say: see `scripts/azure-model`.
+//! Validates every Azure request against Azure's specifications: see `scripts/azure-model`.
 
 use std::{
     collections::{BTreeMap, BTreeSet, VecDeque},
@@ -34,13 +34,13 @@ type Asked = Vec<(Method, Uri, Bytes)>;
 /// Status, code and message.
 type Refusal = (u16, &'static str, &'static str);
 
-/// Answers just so much that the driver goes on, and remembers what it was asked.
+/// A mock API that gives minimal responses and records requests.
 #[derive(Default)]
 struct Stand {
     asked: Mutex<Asked>,
-    /// What was written to a disk, and where.
+    /// The range and data of each write to a disk.
     written: Mutex<Vec<(String, Bytes)>>,
-    /// What the next requests about a machine that is called `web` are refused with.
+    /// Queued refusals for requests about the machine `web`.
     refusals: Mutex<VecDeque<Refusal>>,
 }
 
@@ -88,13 +88,13 @@ async fn answer(
         "locations" => {
             json!([{ "name": "westeurope", "availabilityZoneMappings": [{ "logicalZone": "1" }] }])
         }
-        // Rarely Azure does not say there what a machine does.
+        // In rare cases this list has no power state.
         "virtualmachines" => {
             let mut machine = resource("microsoft.compute/virtualmachines/1", 1);
             machine["properties"]["instanceView"] = json!({});
             json!([machine])
         }
-        // One belongs to the machine, and one to none.
+        // One NIC belongs to the machine; the other is a leftover.
         "networkinterfaces" => {
             let card =
                 |name, vm| resource(&format!("microsoft.network/networkinterfaces/{name}"), vm);
@@ -105,11 +105,11 @@ async fn answer(
             let host = headers["host"].to_str().unwrap();
             json!({ "accessSAS": format!("http://{host}/blob?sig=s") })
         }
-        // Nobody has marked it.
+        // A machine without tags.
         "foreign" => json!({ "id": path, "name": "foreign", "etag": "\"1\"", "properties": {} }),
         "retrievebootdiagnosticsdata" => json!({}),
         "prices" => json!({ "Items": [], "NextPageLink": null }),
-        // The driver has to make them.
+        // Missing, so that the driver creates them.
         _ if end.starts_with("novacron") && method == Method::GET => Value::Null,
         _ => resource("microsoft.compute/virtualmachines/1", 1),
     };
@@ -128,7 +128,7 @@ async fn start() -> (Arc<Stand>, Arc<dyn Cloud>) {
     let url = format!("http://{}", listener.local_addr().unwrap());
     let stand = Arc::new(Stand::default());
     let app = Router::new().fallback(answer).with_state(stand.clone());
-    // A part of a disk is larger than what axum takes.
+    // A disk part exceeds axum's default body limit.
     let app = app.layer(DefaultBodyLimit::disable());
     tokio::spawn(async move { axum::serve(listener, app).await });
     let file = json!({
@@ -160,14 +160,14 @@ fn wanted(image: &str) -> Wanted {
     }
 }
 
-/// A field as the description has it: its name, its type, and whether it must be there.
+/// Parses a row of the description: the field's name, its type, and whether it is required.
 fn row(line: &str) -> (&str, &str, bool) {
     let (name, kind) = line.split_once(' ').unwrap();
     let required = kind.strip_suffix(" required");
     (name, required.unwrap_or(kind), required.is_some())
 }
 
-/// The description of a request: its first line, and its fields. What is in braces there may be anything.
+/// Finds a request's description: its first line, and its fields. A path segment in braces matches anything.
 fn described(
     method: &Method,
     path: &str,
@@ -281,7 +281,7 @@ async fn upload(cloud: &dyn Cloud, part: Part, bytes: &[u8]) -> Result<String, D
 }
 
 #[tokio::test]
-async fn a_disk_is_written_but_for_its_zeros() {
+async fn upload_skips_parts_that_are_all_zeros() {
     let (stand, cloud) = start().await;
     let mut bytes = vec![0; (9 << 20) + 100];
     (bytes[7], bytes[8 << 20]) = (1, 2);
@@ -305,7 +305,7 @@ async fn a_disk_is_written_but_for_its_zeros() {
 }
 
 #[tokio::test]
-async fn what_is_left_of_a_machine_is_listed_until_it_is_deleted() {
+async fn leftovers_are_listed_until_they_are_deleted() {
     let (stand, cloud) = start().await;
     let found = cloud.machines().await.unwrap();
     let found: Vec<_> = found.iter().map(|it| (it.id.as_str(), it.key, it.state)).collect();
@@ -320,9 +320,9 @@ async fn what_is_left_of_a_machine_is_listed_until_it_is_deleted() {
     assert_eq!(deleted.map(|(_, uri, _)| uri.path()).collect::<BTreeSet<_>>(), [&*left].into());
 }
 
-/// Where the network may be gone, the next request has it made anew.
+/// If the refusal suggests that the network is missing, the next request recreates it.
 #[tokio::test]
-async fn a_machine_that_is_refused_has_its_reason() {
+async fn refused_creation_reports_its_reason() {
     let busy = (409, "OperationNotAllowed", "It is busy.");
     let small = "40 GB is smaller than the size of the corresponding disk in the VM image: 64 GB.";
     let none = (404, "ResourceNotFound", "None.");
@@ -346,7 +346,7 @@ async fn a_machine_that_is_refused_has_its_reason() {
 }
 
 #[tokio::test]
-async fn conflict_that_lasts_is_final() {
+async fn lasting_conflict_becomes_permanent() {
     let (stand, cloud) = start().await;
     for (minutes, expected) in
         [(0, ErrorKind::Transient), (3, ErrorKind::Transient), (2, ErrorKind::Permanent)]
@@ -362,7 +362,7 @@ async fn conflict_that_lasts_is_final() {
 }
 
 #[test]
-fn a_region_has_the_name_that_azure_uses() {
+fn malformed_region_is_refused() {
     let credentials = crate::Credentials::default();
     for region in ["", "West Europe", "eu-central-1"] {
         let error = open(&credentials, "", region).err().unwrap();

@@ -1,4 +1,4 @@
-//! Google's requests and answers as data.
+//! Tests of Google request building and response parsing, without a server.
 
 use std::{collections::BTreeMap, net::IpAddr};
 
@@ -107,7 +107,7 @@ fn every_request_agrees_with_the_vendors_description() {
 }
 
 #[test]
-fn asks_for_a_machine_that_is_rented_once_and_ends_with_its_disk() {
+fn insert_request_has_a_request_id_and_auto_deletes_its_disk() {
     let call = insert(&[("example.org/Tier", "Front & back"), ("1st", "no letter")]);
     assert_eq!(call.query[0].0, "requestId");
     let id: Uuid = call.query[0].1.parse().unwrap();
@@ -130,7 +130,7 @@ fn asks_for_a_machine_that_is_rented_once_and_ends_with_its_disk() {
 }
 
 #[test]
-fn asks_for_a_spot_machine_only_if_that_is_wanted() {
+fn scheduling_is_set_only_for_spot_machines() {
     let scheduling = |call: Call| call.body.unwrap()["scheduling"].clone();
     let expected = json!({ "provisioningModel": "SPOT", "instanceTerminationAction": "STOP" });
     assert_eq!((scheduling(insert(&[])), scheduling(insert_spot())), (Value::Null, expected));
@@ -151,7 +151,7 @@ fn a_machines_name_begins_with_a_letter() {
 }
 
 #[test]
-fn an_image_is_named_as_google_names_it() {
+fn image_names_and_urls_resolve_to_paths() {
     let debian = "projects/debian-cloud/global/images/debian-12-bookworm-v20260101";
     for (id, expected) in [
         (debian, Some(debian)),
@@ -170,7 +170,7 @@ fn an_image_is_named_as_google_names_it() {
     }
 }
 
-/// Machines of a region in an answer.
+/// Parses a region's machines from an aggregated list.
 fn read(answer: Value, region: &str) -> Result<Vec<Machine>, String> {
     let page: Everywhere = serde_json::from_value(answer).unwrap();
     let scopes = page.of(region)?;
@@ -178,7 +178,7 @@ fn read(answer: Value, region: &str) -> Result<Vec<Machine>, String> {
 }
 
 #[test]
-fn reads_the_regions_machines_ours_and_others() {
+fn own_and_foreign_machines_of_the_region_are_parsed() {
     let base = "https://www.googleapis.com/compute/v1/projects/shop-1/zones/europe-west3-a";
     let labels: BTreeMap<_, _> = key().tags().into();
     let machine_type = format!("{base}/machineTypes/e2-small");
@@ -220,16 +220,16 @@ fn reads_the_regions_machines_ours_and_others() {
     let addresses: [IpAddr; 3] =
         ["203.0.113.5", "2001:db8::1", "10.156.0.2"].map(|it| it.parse().unwrap());
     assert_eq!(machines[0].addresses, addresses);
-    // A listing that lacks a zone is none: what is there would be taken for gone.
+    // A listing with an unreachable zone must fail, or that zone's machines would count as deleted.
     assert_eq!(read(answer, "us-east1"), Err("zones/us-east1-b".to_owned()));
     let cut = json!({ "unreachables": ["projects/shop-1/zones/europe-west3-b"] });
     assert!(read(cut.clone(), "europe-west3").is_err());
     assert_eq!(read(cut, "us-east1"), Ok(Vec::new()));
 }
 
-/// Which of them Google took back is asked next.
+/// The driver confirms these with a second request.
 #[test]
-fn only_rented_spot_machines_that_have_stopped_may_have_been_taken_back() {
+fn only_stopped_rented_spot_machines_may_be_preempted() {
     let name = request::name(&wanted("web", &[]));
     let machine = |labels: &BTreeMap<&str, String>, scheduling: Value, status: &str| {
         let of = json!({
@@ -288,7 +288,7 @@ fn reads_zones_types_and_disks() {
         (name, json!(labels), json!([]), Some(path)),
         (name, json!(labels), json!(users), None),
         (name, json!({}), json!([]), None),
-        // That of a copy.
+        // The disk of a user's copy.
         ("web-1", json!(labels), json!([]), None),
     ] {
         let zone = "x/zones/us-south1-a";

@@ -1,4 +1,5 @@
-//! Every request to Hetzner, held to Hetzner's own description (see `scripts/hetzner-model`), and what follows from answers.
+//! Validates every Hetzner request against Hetzner's API description (see `scripts/hetzner-model`), and tests the
+//! handling of responses.
 
 use std::{
     collections::BTreeMap,
@@ -26,11 +27,11 @@ use crate::{Cloud, Examined, Key, Wanted, adopting::adopt};
 
 const MODEL: &str = include_str!("model.txt");
 
-/// Answers as Hetzner does, but for the calls that it refuses, and remembers what it was asked.
+/// A mock API that records requests and refuses selected calls.
 struct Stand {
-    /// By method and path, with code and status.
+    /// Error code and status, by method and path.
     refused: BTreeMap<&'static str, (&'static str, u16)>,
-    /// The servers that it has: id and fence in the key.
+    /// Its servers: the id, and the fence in the key.
     servers: Vec<(u64, u64)>,
     asked: Mutex<Vec<(Method, Uri, Bytes)>>,
 }
@@ -54,7 +55,7 @@ impl Stand {
         (stand, open(&read("t", "").unwrap(), &url, "eu-central").unwrap())
     }
 
-    /// What it was asked to change.
+    /// Returns the method and path of each change received.
     fn changes(&self) -> Vec<String> {
         let asked = self.asked.lock().unwrap();
         let changes = asked.iter().filter(|(method, ..)| *method != Method::GET);
@@ -70,7 +71,7 @@ fn key(fence: u64) -> Key {
     }
 }
 
-/// One with 0 in place of the fence is not ours.
+/// Builds a server. Fence 0 makes it foreign.
 fn server((id, fence): (u64, u64)) -> Value {
     let labels: BTreeMap<_, _> = key(fence).tags().into();
     let labels = if fence == 0 { json!({ "tier": "front" }) } else { json!(labels) };
@@ -150,7 +151,7 @@ fn wanted(disk_mib: u32) -> Wanted {
     }
 }
 
-/// The description of a request: its first line, and a row for each field. What is in braces there may be anything.
+/// Finds a request's description: its first line, and a row for each field. A path segment in braces matches anything.
 fn described(asked: &str) -> (&'static str, Vec<Vec<&'static str>>) {
     let is_same = |call: &str| {
         let (known, asked) = (call.split('/'), asked.split('/'));
@@ -163,7 +164,7 @@ fn described(asked: &str) -> (&'static str, Vec<Vec<&'static str>>) {
     (call, rows.map(|row| row.split(' ').collect()).collect())
 }
 
-/// Holds the fields of `value`, whose names begin with `prefix`, to their rows.
+/// Validates the fields of `value` against the rows whose names begin with `prefix`.
 fn check(call: &str, rows: &[Vec<&str>], prefix: &str, value: &Value) {
     let Value::Object(fields) = value else { return };
     for (name, value) in fields {
@@ -226,9 +227,9 @@ async fn every_request_agrees_with_the_vendors_description() {
     }
 }
 
-/// An earlier request may have made the server, and its answer was lost.
+/// An earlier request may have created the server, and its response was lost.
 #[tokio::test]
-async fn a_taken_name_leads_to_the_machine() {
+async fn name_conflict_returns_the_existing_machine() {
     for (code, status, servers, expected) in [
         ("uniqueness_error", 409, vec![(1, 7)], Ok("1")),
         ("uniqueness_error", 409, vec![(1, 6)], Err(ErrorKind::Permanent)),
@@ -251,7 +252,7 @@ async fn a_forced_reboot_resets_the_server() {
 }
 
 #[tokio::test]
-async fn a_disk_has_to_fit() {
+async fn disk_larger_than_the_types_is_refused() {
     let (stand, cloud) = Stand::start(&[], &[]).await;
     let error = cloud.create(&wanted(80 << 10)).await.unwrap_err();
     assert_eq!(error.kind, ErrorKind::Permanent);
@@ -259,21 +260,21 @@ async fn a_disk_has_to_fit() {
     assert_eq!(stand.changes(), Vec::<String>::new());
 }
 
-/// What has another key stays, and an address that a person has protected.
+/// Servers with another key stay, and so does a protected address.
 #[tokio::test]
-async fn a_key_ends_its_own_servers_with_their_addresses() {
+async fn delete_removes_only_the_keys_servers_and_their_addresses() {
     for refused in [vec![], vec![("PUT /primary_ips/10", "protected", 423)]] {
         let (stand, cloud) = Stand::start(&refused, &[(1, 7), (2, 8)]).await;
         cloud.delete(&key(7), None).await.unwrap();
         assert_eq!(stand.changes(), ["PUT /v1/primary_ips/10", "DELETE /v1/servers/1"]);
     }
-    // It is gone already, and its id may be another one's.
+    // The server is already deleted, and its id may have been reused.
     for servers in [&[][..], &[(1, 8)]] {
         let (stand, cloud) = Stand::start(&[], servers).await;
         cloud.delete(&key(7), Some("1")).await.unwrap();
         assert_eq!(stand.changes(), Vec::<String>::new());
     }
-    // Its owner has chosen whether they go.
+    // An adopted server's addresses keep their owner's setting.
     let (stand, cloud) = Stand::start(&[], &[(1, 0)]).await;
     cloud.delete(&Key { vm: adopt("1"), ..key(7) }, Some("1")).await.unwrap();
     assert_eq!(stand.changes(), ["DELETE /v1/servers/1"]);

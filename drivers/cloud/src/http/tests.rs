@@ -1,4 +1,4 @@
-//! What becomes of each answer, from a server on 127.0.0.1 that says what the test tells it to. Nothing else is connected to.
+//! Tests of response handling, against a scripted server on 127.0.0.1. No other host is contacted.
 
 use std::{
     io,
@@ -22,17 +22,17 @@ use super::*;
 enum Reply {
     /// Sends this, and closes the connection.
     Says(Vec<u8>),
-    /// Sends nothing until the client has lost patience.
+    /// Sends nothing until the client times out.
     IsSilent,
 }
 
-/// An answer with a body, whose length is told right.
+/// Builds a response with a body and a correct `content-length`.
 fn says(head: &str, body: &str) -> Reply {
     let length = body.len();
     Reply::Says(format!("HTTP/1.1 {head}\r\ncontent-length: {length}\r\n\r\n{body}").into_bytes())
 }
 
-/// Answers every request with `reply`. Tells its URL, and how many requests it has got.
+/// Responds to every request with `reply`. Returns the URL and a request counter.
 async fn serve(reply: Reply) -> (String, Arc<AtomicUsize>) {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let url = format!("http://{}/", listener.local_addr().unwrap());
@@ -43,7 +43,7 @@ async fn serve(reply: Reply) -> (String, Arc<AtomicUsize>) {
             read_request(&mut stream).await.unwrap();
             count.fetch_add(1, Ordering::Relaxed);
             match &reply {
-                // Who reads only the beginning closes the connection.
+                // The client may close the connection before it has read everything.
                 Reply::Says(bytes) => drop(stream.write_all(bytes).await),
                 Reply::IsSilent => {
                     tokio::time::pause();
@@ -82,10 +82,10 @@ fn http() -> Http {
     Http::new(Kind::OpenStack, "there").unwrap()
 }
 
-/// What a driver makes of the answer; none if it is one of success.
+/// Sends a request and returns the error that a driver would get; none on success.
 async fn meaning(http: &Http, url: &str, changes: bool, code: &str) -> Option<DriverError> {
     let codes = [("TooManyCores", ErrorKind::Quota), ("InsufficientCores", ErrorKind::Capacity)];
-    // Drivers hand it from thread to thread.
+    // The future must be `Send`.
     let answer: Pin<Box<dyn Future<Output = Result<Answer, DriverError>> + Send + '_>> =
         Box::pin(http.send(request(url, changes)));
     match answer.await {
@@ -96,7 +96,7 @@ async fn meaning(http: &Http, url: &str, changes: bool, code: &str) -> Option<Dr
 }
 
 #[tokio::test]
-async fn each_answer_has_its_meaning() {
+async fn responses_map_to_error_kinds() {
     use ErrorKind::{
         Ambiguous, Auth, Capacity, Conflict, NotFound, Permanent, Quota, Throttled, Transient,
     };
@@ -157,8 +157,8 @@ async fn each_answer_has_its_meaning() {
 }
 
 #[tokio::test]
-async fn without_a_connection_nothing_has_happened() {
-    // Bound, so that nobody else can have the port, but nobody listens.
+async fn failed_connection_is_transient_even_for_a_change() {
+    // Bound to reserve the port, but not listening.
     let socket = TcpSocket::new_v4().unwrap();
     socket.bind("127.0.0.1:0".parse().unwrap()).unwrap();
     let url = format!("http://{}/", socket.local_addr().unwrap());
@@ -178,7 +178,7 @@ async fn a_redirect_is_not_followed() {
 }
 
 #[tokio::test]
-async fn after_five_failures_and_when_throttled_it_sends_nothing() {
+async fn nothing_is_sent_after_five_failures_or_while_throttled() {
     let (url, heard) = serve(says("500 Internal Server Error", "")).await;
     let sick = http();
     for _ in 0..7 {
@@ -196,12 +196,12 @@ async fn after_five_failures_and_when_throttled_it_sends_nothing() {
 }
 
 #[tokio::test]
-async fn a_clock_that_is_off_is_named_and_put_right() {
+async fn clock_skew_is_reported_and_corrected() {
     let theirs = Timestamp::now() + jiff::SignedDuration::from_hours(1);
     let date = DateTimePrinter::new().timestamp_to_rfc9110_string(&theirs).unwrap();
     let (url, _) = serve(says(&format!("401 Unauthorized\r\ndate: {date}"), "{}")).await;
     let http = http();
-    // The first was signed with this machine's time: that says nothing about the credentials.
+    // The first request was signed with the local time, so its refusal says nothing about the credentials.
     for kind in [ErrorKind::Transient, ErrorKind::Auth] {
         let error = meaning(&http, &url, true, "").await.unwrap();
         assert_eq!(error.kind, kind);
@@ -212,7 +212,7 @@ async fn a_clock_that_is_off_is_named_and_put_right() {
 }
 
 #[tokio::test]
-async fn credentials_have_their_remedy() {
+async fn auth_errors_name_a_remedy() {
     for (code, remedy) in [("ExpiredToken", "new credentials"), ("Denied", "what they permit")] {
         let (url, _) = serve(says("403 Forbidden", "{}")).await;
         let error = meaning(&http(), &url, false, code).await.unwrap();
@@ -236,7 +236,7 @@ impl io::Write for Log {
 }
 
 #[tokio::test]
-async fn it_tells_what_it_does_and_no_secret() {
+async fn requests_are_logged_and_counted_without_secrets() {
     static MEASURED: &[&[telemetry::Described]] = &[INVENTORY];
     let recorder = Recorder::start(MEASURED).unwrap();
     let log = Log::default();
@@ -245,7 +245,7 @@ async fn it_tells_what_it_does_and_no_secret() {
         .json()
         .with_max_level(tracing::Level::TRACE)
         .with_writer(move || lines.clone());
-    // For all threads: whether a line is told is decided once, and by whoever comes to it first.
+    // Global, because tracing caches whether a call site is enabled, from whichever thread reaches it first.
     tracing::subscriber::set_global_default(subscriber.finish()).unwrap();
 
     let head = "200 OK\r\nx-openstack-request-id: req-7\r\nx-subject-token: hush";

@@ -1,4 +1,4 @@
-//! Every request to OpenStack, held to what its own schemas say: see `scripts/openstack-model`.
+//! Validates every OpenStack request against OpenStack's schemas: see `scripts/openstack-model`.
 
 use std::{
     collections::BTreeMap,
@@ -30,10 +30,10 @@ use crate::{
 
 const MODEL: &str = include_str!("model.txt");
 
-/// Answers just so much that the driver goes on, and remembers what it was asked.
+/// A mock API that gives minimal responses and records requests.
 struct Stand {
     url: String,
-    /// The images that it has.
+    /// The images that glance lists.
     images: Value,
     asked: Mutex<Vec<(Method, Uri, Bytes)>>,
 }
@@ -88,7 +88,7 @@ async fn answer(
         }
         ("GET", "/v2.1/servers/2") => (StatusCode::OK, json!({ "server": newer })),
         ("POST", "/v2.1/servers/2/metadata") => (StatusCode::OK, json!({ "metadata": metadata })),
-        // As if the server had the other type already: that is confirmed then.
+        // Simulates a pending resize, so that the driver confirms it.
         ("POST", "/v2.1/servers/1/action") if body.starts_with(b"{\"resize\"") => {
             (StatusCode::CONFLICT, json!({}))
         }
@@ -140,7 +140,7 @@ fn wanted(machine: &str, disk_mib: u32) -> Wanted {
     }
 }
 
-/// Has a cloud do all that the driver can ask for.
+/// Makes every request that the driver can make.
 async fn use_all(cloud: &dyn Cloud, wanted: Wanted) {
     cloud.account().await.unwrap();
     cloud.offers().await.unwrap();
@@ -167,7 +167,7 @@ const APPLICATION: &str =
 async fn every_request_agrees_with_the_vendors_description() {
     let stand = Stand::start(json!([])).await;
     let with_password = "user_id=1 password=pw project_name=shop network=front";
-    // The disk is larger than the flavor's, or the flavor's own, or the flavor has none.
+    // A disk larger than the flavor's, the flavor's own disk, and a diskless flavor.
     use_all(&*stand.open(with_password), wanted("small", 1 << 20)).await;
     use_all(&*stand.open(APPLICATION), wanted("small", 0)).await;
     use_all(&*stand.open(APPLICATION), wanted("diskless", 0)).await;
@@ -188,7 +188,7 @@ async fn every_request_agrees_with_the_vendors_description() {
 }
 
 #[tokio::test]
-async fn a_machine_boots_from_a_volume_if_its_flavor_has_no_room() {
+async fn machine_boots_from_a_volume_if_the_flavors_disk_is_too_small() {
     let image = |min_disk: u32, virtual_size: Option<u64>| json!({ "min_disk": min_disk, "size": 5, "virtual_size": virtual_size });
     for (machine, disk_gib, image, expected) in [
         ("small", 0, image(0, None), None),
@@ -209,18 +209,18 @@ async fn a_machine_boots_from_a_volume_if_its_flavor_has_no_room() {
     }
 }
 
-/// Of two servers with one key the older one is the VM's. nova begins with the newest, and may list it twice.
+/// Of two servers with one key the older is the VM's. nova lists the newest first, and may list it twice.
 #[tokio::test]
-async fn the_oldest_servers_come_first_and_each_once() {
+async fn servers_are_listed_oldest_first_without_duplicates() {
     let stand = Stand::start(json!([])).await;
     let machines = stand.open(APPLICATION).machines().await.unwrap();
     let found: Vec<_> = machines.iter().map(|of| (of.id.as_str(), of.key)).collect();
     assert_eq!(found, [("1", Some(key())), ("2", None)]);
 }
 
-/// What has another key is not ended along with a VM's servers.
+/// Foreign servers stay.
 #[tokio::test]
-async fn a_key_ends_its_own_servers_only() {
+async fn delete_removes_only_the_keys_servers() {
     let stand = Stand::start(json!([])).await;
     stand.open(APPLICATION).delete(&key(), None).await.unwrap();
     let asked = stand.asked.lock().unwrap();

@@ -1,5 +1,4 @@
-//! Every request to Proxmox VE, held to what its own schema says: see `scripts/proxmox-model`. And what a cluster says that is
-//! not as usual.
+//! Validates every Proxmox VE request against its schema (see `scripts/proxmox-model`), and tests unusual responses.
 
 mod left;
 mod managed;
@@ -36,10 +35,10 @@ use crate::{Cloud, Credentials, Key, State, Wanted};
 
 const MODEL: &str = include_str!("model.txt");
 
-/// A cluster with one template, which remembers what it was asked.
+/// A mock cluster with one template. It records requests.
 struct Stand {
     url: String,
-    /// What it says instead of the usual, by path. A number is a status without a body.
+    /// Response overrides, by path. A number is a status without a body.
     says: BTreeMap<String, Value>,
     asked: Mutex<Vec<(Method, String, String)>>,
 }
@@ -59,7 +58,7 @@ impl Stand {
         open(&Credentials::default(), &self.url, "prod").unwrap()
     }
 
-    /// Whether something was asked for whose path ends so.
+    /// Whether it has received a request whose path ends with `end`.
     fn was_asked(&self, method: &Method, end: &str) -> bool {
         let asked = self.asked.lock().unwrap();
         asked.iter().any(|(of, path, _)| of == method && path.ends_with(end))
@@ -169,7 +168,7 @@ fn wanted() -> Wanted {
     }
 }
 
-/// A call as the schema has it: its first line, and a row for each parameter.
+/// Finds a call in the schema: its first line, and a row for each parameter.
 fn described(method: &Method, path: &str) -> (&'static str, Vec<Vec<&'static str>>) {
     let asked = format!("{method} {path}");
     let is_same = |call: &str| {
@@ -183,7 +182,7 @@ fn described(method: &Method, path: &str) -> (&'static str, Vec<Vec<&'static str
     (call, rows.map(|row| row.split(' ').collect()).collect())
 }
 
-/// The fields of a form; of a file its name.
+/// Parses the fields of a form. A file's value is its name.
 fn fields(form: &str) -> BTreeMap<String, String> {
     let text = |of: &str| percent_decode_str(of).decode_utf8().unwrap().into_owned();
     if !form.starts_with("--") {
@@ -199,7 +198,7 @@ fn fields(form: &str) -> BTreeMap<String, String> {
     form.split("\r\n--").filter_map(field).collect()
 }
 
-/// Whether a text is of a type, or one of the values that are written there.
+/// Whether a text has one of the types, or equals one of the literals, in `kind`.
 fn is_one(text: &str, kind: &str) -> bool {
     kind.split('|').any(|kind| match kind {
         "string" => true,
@@ -247,15 +246,15 @@ async fn every_request_agrees_with_the_schema() {
     }
 }
 
-/// Has the disk of an image made a template.
+/// Uploads a small disk as a template.
 async fn upload(cloud: &dyn Cloud) -> Result<String, DriverError> {
     let disk = File { part: Part::Raw, sha256: Digest::sha256(b"hello"), size_bytes: 5 };
     cloud.images().unwrap().upload("debian-12", &disk, Box::pin(&b"hello"[..])).await
 }
 
-/// The list of the whole cluster says what VMs did some seconds ago, and nothing about nodes that are off.
+/// The cluster-wide list lags by a few seconds, and has no state for nodes that are off.
 #[tokio::test]
-async fn a_machine_is_as_its_node_says() {
+async fn machine_state_comes_from_its_node() {
     let node = |status: &str| json!({ "type": "node", "node": "pve1", "status": status });
     let machine = json!({ "type": "qemu", "vmid": number_of(&key(7)), "node": "pve1", "status": "stopped", "tags": tags(&key(7)) });
     let theirs =
@@ -278,7 +277,7 @@ async fn a_machine_is_as_its_node_says() {
 }
 
 #[tokio::test]
-async fn a_token_that_sees_no_vms_proves_nothing() {
+async fn token_without_vm_audit_fails_instead_of_listing_nothing() {
     for rights in [json!({}), json!({ "VM.Clone": 1 }), json!({ "VM.Clone": 1, "VM.Audit": "0" })] {
         let stand = Stand::start(&[("/access/permissions", json!({ "/vms": rights }))]).await;
         let cloud = stand.open();
@@ -292,9 +291,9 @@ async fn a_token_that_sees_no_vms_proves_nothing() {
     }
 }
 
-/// A VM is ours only if its tags or notes say so, and it is never taken for two machines.
+/// A VM is ours only if its tags or notes hold the key, and it never serves as two machines.
 #[tokio::test]
-async fn whose_a_vm_is_is_looked_at() {
+async fn ownership_is_checked_before_create_and_delete() {
     let vmid = number_of(&key(7));
     let config = format!("/nodes/pve1/qemu/{vmid}/config");
     let template = "/nodes/pve2/qemu/9000/config".to_owned();

@@ -242,7 +242,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_disk_goes_where_most_nodes_can_use_it() {
+    fn plan_prefers_the_storage_that_most_nodes_can_use() {
         let storage = |name: &str, content: &str, shared: u64, avail: u64| {
             let kind = if name == "vmware" { "esxi" } else { "dir" };
             json!({ "storage": name, "type": kind, "content": content, "active": 1, "shared": shared, "avail": avail })

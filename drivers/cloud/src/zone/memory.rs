@@ -248,7 +248,7 @@ impl Memory {
         })
     }
 
-    /// Whether a machine that was listed is set aside, or is to be deleted.
+    /// Returns whether a listed machine was released or kept as an orphan.
     pub(super) fn left(&self, key: &Key) -> Option<Left> {
         let traces = self.lock();
         let trace = traces.all.get(&key.vm)?;

@@ -1,5 +1,5 @@
-//! What EC2 does and moto does not, before moto: one client token is one machine, a listing has pages, and a disk whose size
-//! nobody says is as large as the image's.
+//! A proxy in front of moto that adds EC2 behaviour which moto lacks: idempotent client tokens, pagination, and the
+//! image's disk size as the default.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -13,7 +13,7 @@ use axum::{
     response::{IntoResponse, Response},
 };
 
-/// Machines on a page. moto gives all at once.
+/// The page size. moto would return all machines at once.
 const PAGE: &str = "MaxResults=5";
 
 struct Ec2 {
@@ -24,14 +24,14 @@ struct Ec2 {
 
 #[derive(Default)]
 struct Seen {
-    /// What was asked for with a token, and answered.
+    /// Request and response, by client token.
     tokens: BTreeMap<String, (String, String)>,
     ended: BTreeSet<String>,
     /// The size of each image's disk, GiB.
     images: BTreeMap<String, String>,
 }
 
-/// Listens before the moto at `upstream`, and tells where.
+/// Starts the proxy for the moto at `upstream`, and returns its URL.
 pub async fn before(upstream: String) -> String {
     let _ = rustls::crypto::ring::default_provider().install_default();
     let (client, seen) = (reqwest::Client::new(), Mutex::default());
@@ -62,7 +62,7 @@ async fn answer(State(ec2): State<Arc<Ec2>>, headers: HeaderMap, body: String) -
 }
 
 impl Ec2 {
-    /// What EC2 answers to a token that it has seen.
+    /// Returns EC2's response if the client token was seen before.
     fn known(&self, body: &str) -> Option<Response> {
         let seen = self.seen.lock().unwrap();
         let (asked, answer) = seen.tokens.get(&parameter(body, "ClientToken")?)?;
@@ -79,7 +79,7 @@ impl Ec2 {
         Some((StatusCode::BAD_REQUEST, text).into_response())
     }
 
-    /// The request with a size for each disk. moto refuses one without.
+    /// Adds a size for each disk that has none, since moto requires it.
     fn complete(&self, body: &str) -> String {
         let seen = self.seen.lock().unwrap();
         let image = parameter(body, "ImageId").and_then(|image| seen.images.get(&image));

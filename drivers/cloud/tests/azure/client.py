@@ -1,8 +1,8 @@
-"""What Microsoft's own clients make of the stand-in for Azure, and of what the driver has made there.
+"""Uses Microsoft's clients to validate the Azure mock, and to read back what the driver has created.
 
-client.py URL             makes a machine as their documentation says, changes and ends it: so the stand-in is what they expect
-client.py URL ID          prints what a machine is, and all that belongs to it
-client.py URL GROUP       prints the disks, cards and addresses in a resource group"""
+client.py URL             validates the mock: creates, changes and deletes a machine as Microsoft documents it
+client.py URL ID          prints a machine and its attached resources
+client.py URL GROUP       prints the disks, NICs and addresses in a resource group"""
 import json
 import re
 import sys
@@ -24,7 +24,7 @@ class Credential:
 
 
 class Authorization(SansIOHTTPPolicy):
-    """Their own policy sends a token only over TLS."""
+    """The SDK's own policy sends a token only over TLS."""
 
     def on_request(self, request):
         request.http_request.headers["Authorization"] = "Bearer a-token"
@@ -87,7 +87,7 @@ def prove():
     refused("PreconditionFailed", machines.begin_create_or_update, GROUP, "theirs", body, if_none_match="*")
 
     def raw(**more):
-        """They send bytes as they are, and correct everything else."""
+        """Returns bytes, which the SDK sends unchanged. It would correct any other body."""
         return json.dumps({**body, **more}).encode()
 
     refused("InvalidRequestContent", machines.begin_create_or_update, GROUP, "other", raw(size="large"))
@@ -110,7 +110,7 @@ def prove():
     machines.begin_delete(GROUP, "theirs", force_deletion=True).result()
     assert not [*network.network_interfaces.list(GROUP), *network.public_ip_addresses.list(GROUP), *compute.disks.list_by_resource_group(GROUP)]
 
-    # Of a machine that could not be made card and address are left.
+    # A failed creation leaves the NIC and the address behind.
     poller = machines.begin_create_or_update(GROUP, "theirs", wanted(subnet, "Standard_D96as_v5"))
     refused("AllocationFailed", poller.result)
     assert machines.get(GROUP, "theirs").provisioning_state == "Failed"
@@ -141,7 +141,7 @@ def upload():
 
 
 def list_all(group):
-    """Azure ends the names of cards and addresses as it likes."""
+    """Strips the random suffix that Azure adds to the names of NICs and addresses."""
     there = [*compute.disks.list_by_resource_group(group), *network.network_interfaces.list(group), *network.public_ip_addresses.list(group)]
     print(*sorted(re.sub("-[0-9a-f]{8}$", "", it.name) for it in there))
 

@@ -1,6 +1,10 @@
-"""What Google's own client, google-cloud-compute, says of the mock: `client.py URL KEY use ZONE` does with it all that the driver
-does, and fails if anything is not as Google documents it. `client.py URL KEY read ZONE NAME` prints a machine; with `gone` its
-disk must be gone too, with `preempt` Google takes it back, and `copy` makes one with the labels of a machine of NovaCron."""
+"""Runs Google's client, google-cloud-compute, against the mock.
+
+client.py URL KEY use ZONE            makes all of the driver's calls, and fails unless the mock behaves as documented
+client.py URL KEY read ZONE NAME      prints a machine
+client.py URL KEY gone ZONE NAME      checks that a machine's disk is deleted
+client.py URL KEY preempt ZONE NAME   preempts a machine
+client.py URL KEY copy ZONE NAME      creates a machine with the labels of a NovaCron machine"""
 import sys
 import time
 import uuid
@@ -25,7 +29,7 @@ machines, disks, operations = client(compute.InstancesClient), client(compute.Di
 
 
 def done(operation):
-    """Waits for the end of an operation. The client's own way would ask Google for it, whatever the endpoint."""
+    """Polls an operation until it ends. The client's own polling ignores the endpoint and would contact Google."""
     for _ in range(100):
         seen = operations.get(project=project, zone=zone, operation=operation.name)
         if seen.status == compute.Operation.Status.DONE:
@@ -66,7 +70,7 @@ def use():
     refused(exceptions.Conflict, machines.insert, **here, instance_resource=wanted)
     refused(exceptions.BadRequest, machines.insert, **here, instance_resource=order("client-2", "none"))
     refused(exceptions.BadRequest, machines.insert, **here, instance_resource=order("Client 2", "e2-small"))
-    # The zone is full: that is told by the operation only.
+    # The zone is full, which only the operation reports.
     refused(exceptions.ServiceUnavailable, machines.insert, **here, instance_resource=order("client-2", "n2d-standard-48"))
     machine = machines.get(**it)
     assert machine.status == "RUNNING" and machine.disks[0].disk_size_gb == image.disk_size_gb, machine
@@ -114,7 +118,7 @@ def use_spot(here):
 
 
 def preempt(called):
-    """As Google's documentation says to test it."""
+    """Simulates a preemption, as Google's documentation recommends."""
     done(machines.simulate_maintenance_event(project=project, zone=zone, instance=called))
     assert machines.get(project=project, zone=zone, instance=called).status == "TERMINATED"
 
@@ -135,7 +139,7 @@ def read():
 
 
 def gone():
-    """The disk of a machine that is not there, soon."""
+    """Waits up to 10 s until the machine's disk is deleted."""
     for _ in range(100):
         try:
             disks.get(project=project, zone=zone, disk=name[0])

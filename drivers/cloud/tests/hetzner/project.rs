@@ -1,5 +1,5 @@
-//! What Hetzner does and cloudalone does not, before cloudalone: labels, addresses that are paid for by themselves, prices,
-//! other types for servers, placement groups, and lists of several pages.
+//! A proxy in front of cloudalone that adds Hetzner behaviour which cloudalone lacks: labels, separately billed
+//! addresses, prices, resizing, placement groups, and pagination.
 
 use std::{
     collections::BTreeMap,
@@ -29,20 +29,20 @@ pub struct Project {
 struct Seen {
     /// By the server's id.
     servers: BTreeMap<u64, Made>,
-    /// Whether an address ends with its server, by its id.
+    /// Whether an address is deleted with its server, by the address's id.
     addresses: BTreeMap<u64, bool>,
     is_marked: bool,
 }
 
-/// What a server has that cloudalone does not know.
+/// The server properties that cloudalone does not store.
 struct Made {
     labels: Value,
-    /// The type that it was given later.
+    /// Its type after a resize.
     server_type: Option<Value>,
 }
 
 impl Project {
-    /// Listens before the cloudalone at `upstream`.
+    /// Starts the proxy for the cloudalone at `upstream`.
     pub async fn before(upstream: &str) -> Arc<Project> {
         let _ = rustls::crypto::ring::default_provider().install_default();
         let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
@@ -54,12 +54,12 @@ impl Project {
         project
     }
 
-    /// How many addresses are paid for.
+    /// Counts the billed addresses.
     pub fn addresses(&self) -> usize {
         self.seen.lock().unwrap().addresses.len()
     }
 
-    /// What cloudalone answers.
+    /// Forwards a request to cloudalone.
     async fn forward(
         &self,
         method: Method,
@@ -117,7 +117,7 @@ async fn answer(
 }
 
 impl Seen {
-    /// The answer to what cloudalone does not know at all.
+    /// Handles the calls that cloudalone does not implement.
     fn own(
         &mut self,
         method: &Method,
@@ -147,7 +147,8 @@ impl Seen {
         })
     }
 
-    /// A server was made, with two addresses. It is not said whether these end with it: here they do not.
+    /// Records a new server with two addresses. Hetzner does not document whether they are deleted with it; here they
+    /// are not.
     fn note(&mut self, id: &Value, labels: &Value) {
         let id = id.as_u64().unwrap();
         self.servers.insert(id, Made { labels: labels.clone(), server_type: None });
@@ -158,7 +159,7 @@ impl Seen {
         self.addresses.retain(|address, ends| address / 10 != id || !*ends);
     }
 
-    /// Adds to an answer what Hetzner's has.
+    /// Adds the fields that Hetzner's response would have.
     fn complete(&self, answer: &mut Value) {
         if let Some(server) = answer.get_mut("server") {
             self.complete_server(server);

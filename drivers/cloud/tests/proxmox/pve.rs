@@ -1,6 +1,5 @@
-//! What Proxmox VE does and fakepve does not, before fakepve: API tokens can be made, the cluster has an authority, the list of
-//! the whole cluster is late with what VMs do, disks are imported from files, `vcpus` and `balloon` limit a VM's size, and an
-//! answer can be lost.
+//! A proxy in front of fakepve that adds Proxmox VE behaviour which fakepve lacks: API tokens, a cluster CA, a stale
+//! cluster-wide list, disk import, size limits from `vcpus` and `balloon`, and lost responses.
 
 use std::{
     collections::BTreeMap,
@@ -18,16 +17,16 @@ use axum::{
 };
 use serde_json::{Value, json};
 
-/// The token that it knows.
+/// The only valid API token.
 pub const TOKEN: &str = "novacron@pve!rent=01234567-89ab-cdef-0123-456789abcdef";
 
 /// A cluster with that token.
 pub struct Pve {
-    /// Where it listens.
+    /// The proxy's URL.
     pub url: String,
-    /// Whether the answer to the next request for a copy is lost.
+    /// Whether the response to the next clone request is lost.
     pub loses: AtomicBool,
-    /// The files that were uploaded to import them, and how large they are.
+    /// Uploaded files and their sizes, bytes.
     files: Mutex<BTreeMap<String, usize>>,
     /// The option `vcpus` of the VMs that have it, by number. It is read when a VM's options are set.
     vcpus: Mutex<BTreeMap<u64, Value>>,
@@ -37,7 +36,7 @@ pub struct Pve {
 }
 
 impl Pve {
-    /// Listens before the fakepve at `upstream`, which shows this certificate.
+    /// Starts the proxy for the fakepve at `upstream`, trusting its certificate.
     pub async fn before(upstream: String, certificate: &[u8]) -> Arc<Pve> {
         let _ = rustls::crypto::ring::default_provider().install_default();
         let certificate = reqwest::Certificate::from_pem(certificate).unwrap();
@@ -102,7 +101,7 @@ impl Pve {
         }
     }
 
-    /// Takes a file to import, or tells which there are.
+    /// Handles the upload and listing of files to import.
     fn store(&self, path: &str, body: &str) -> Option<Value> {
         let mut files = self.files.lock().unwrap();
         if path.ends_with("/upload") {
@@ -117,7 +116,7 @@ impl Pve {
         path.ends_with("/content").then(|| files.iter().map(volume).collect())
     }
 
-    /// An order for a VM whose disk is imported as one for an empty disk.
+    /// Rewrites a request that imports a disk into one for an empty disk.
     fn without_import(&self, body: &str) -> Option<String> {
         let (before, rest) = body.split_once("%3A0%2Cimport-from%3D")?;
         let (volume, after) = rest.split_once('&').unwrap_or((rest, ""));

@@ -1,4 +1,4 @@
-//! What can go wrong while a machine is adopted that was there before: it is ours or nobody's, and goes on.
+//! Faults during adoption: the machine keeps running, and is either adopted or still foreign.
 
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
@@ -10,7 +10,7 @@ use super::node::{driver, fence, legacy, order, region, release, rent};
 
 const ID: &str = "m-legacy";
 
-/// A region with a machine of somebody else.
+/// Creates a region with one foreign machine.
 fn inhabited() -> (Arc<Simulated>, ZoneDriver) {
     let cloud = region();
     cloud.rent_elsewhere(legacy(ID));
@@ -18,7 +18,7 @@ fn inhabited() -> (Arc<Simulated>, ZoneDriver) {
     (cloud, driver)
 }
 
-/// The order that an accepted adoption leads to.
+/// Builds the order for an accepted adoption.
 async fn adoption(driver: &ZoneDriver, since: u64) -> Order {
     let found = driver.adoptable(ID).await.unwrap();
     assert_eq!((found.obstacles.len(), found.spec.vcpus), (0, 2), "{found:?}");
@@ -29,7 +29,7 @@ async fn adoption(driver: &ZoneDriver, since: u64) -> Order {
     Order { vm: found.vm, rental: Some(Arc::new(rental)), disks, ..order }
 }
 
-/// The machine is there, and whether it is ours.
+/// Asserts that only the machine exists and that it runs. Returns whether it is tagged.
 fn is_ours(cloud: &Simulated) -> bool {
     let billed = cloud.billed();
     let seen: Vec<_> = billed.iter().map(|it| (it.id.as_str(), it.state)).collect();
@@ -38,7 +38,7 @@ fn is_ours(cloud: &Simulated) -> bool {
 }
 
 #[tokio::test(start_paused = true)]
-async fn whatever_fails_the_machine_goes_on() {
+async fn machine_keeps_running_through_any_fault_during_adoption() {
     for fault in [
         Fault::LoseAnswer,
         Fault::FailPage,
@@ -50,7 +50,7 @@ async fn whatever_fails_the_machine_goes_on() {
         cloud.plant(fault);
         let _ = first.prepare(&order).await;
         is_ours(&cloud);
-        // The node dies, and the next one goes on.
+        // The node crashes, and another one resumes.
         let next = driver(&cloud);
         rent(&next, &Order { lease: fence(3), ..order.clone() }).await.unwrap();
         assert!(is_ours(&cloud), "{fault:?}");
@@ -74,9 +74,9 @@ async fn a_machine_that_was_not_adopted_yet_outlives_its_vm() {
     assert!(!is_ours(&cloud));
 }
 
-/// People copy machines with their tags, take tags away, and end machines.
+/// Users may copy machines with their tags, remove tags, and delete machines.
 #[tokio::test(start_paused = true)]
-async fn what_people_do_at_the_cloud_is_theirs() {
+async fn users_copy_of_an_adopted_machine_is_never_touched() {
     let (cloud, driver) = inhabited();
     let order = adoption(&driver, 2).await;
     rent(&driver, &order).await.unwrap();
@@ -88,7 +88,7 @@ async fn what_people_do_at_the_cloud_is_theirs() {
     assert_eq!(foreign.iter().map(|it| it.uuid.as_str()).collect::<Vec<_>>(), ["m-copy"]);
     assert!(driver.adoptable("m-copy").await.unwrap().obstacles[0].contains("remove its tags"));
     assert_eq!(driver.orphans(&[order.vm].into()).await.unwrap(), []);
-    // In no row it is kept until a person says otherwise.
+    // Without a VM it is an orphan, kept until a user deletes it.
     let orphans = driver.orphans(&BTreeSet::new()).await.unwrap();
     assert_eq!(orphans.iter().map(|it| it.id.as_str()).collect::<Vec<_>>(), [ID]);
 

@@ -40,7 +40,7 @@ fn refusal(status: u16, code: &str, message: &str) -> (u16, String) {
     (status, format!("<Response><Errors>{error}</Errors></Response>"))
 }
 
-/// An EC2 that answers `RunInstances` with `launch`, and shows `machine`.
+/// Starts a mock EC2 that responds to `RunInstances` with `launch`, and lists `machine`.
 async fn ec2(launch: (u16, String), machine: String) -> StandIn {
     StandIn::start(Kind::Aws, move |request, _| {
         if request.contains("=DescribeImages") {
@@ -59,7 +59,7 @@ async fn showing(machine: String) -> StandIn {
 }
 
 #[tokio::test]
-async fn only_bad_credentials_make_a_launch_close_the_provider() {
+async fn failed_launch_is_an_auth_error_only_for_bad_credentials() {
     use ErrorKind::{Auth, Capacity, Permanent, Quota, Transient};
     let invalid = "AWS was not able to validate the provided access credentials";
     let no_role = "AuthFailure.ServiceLinkedRoleCreationNotPermitted";
@@ -155,7 +155,7 @@ async fn a_graceful_reboot_does_not_stop_the_machine() {
     assert_eq!(sent, [1, 0]);
 }
 
-/// An EC2 with a stopped `small-1` that has capacity to start only this type.
+/// Starts a mock EC2 with a stopped `small-1`, and capacity only for the type `available`.
 async fn with_capacity_for(available: &'static str) -> StandIn {
     StandIn::start(Kind::Aws, move |request, before| {
         let mut types = before.iter().filter_map(|it| it.split("InstanceType.Value=").nth(1));
@@ -196,7 +196,7 @@ async fn a_start_without_capacity_is_not_repeated_at_once() {
 }
 
 #[tokio::test]
-async fn ordinary_prices_are_read_when_spot_prices_fail() {
+async fn on_demand_prices_are_read_when_spot_prices_fail() {
     let ec2 = StandIn::start(Kind::Aws, |request, _| {
         if request.contains("=DescribeSpotPriceHistory") {
             return refusal(400, "InvalidParameterValue", "");

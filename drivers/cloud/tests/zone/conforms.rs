@@ -1,4 +1,4 @@
-//! A zone does what every host does, and rents nothing that nobody wants.
+//! A zone passes the conformance suite for hosts, and rents no unwanted machines.
 
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
@@ -34,9 +34,9 @@ async fn a_zone_conforms() {
     }
 }
 
-/// Another node may have asked for its machine a moment ago.
+/// Another node may have requested its machine a moment ago.
 #[tokio::test(start_paused = true)]
-async fn a_vm_that_nobody_has_heard_of_is_absent_after_a_minute() {
+async fn unknown_vm_is_absent_after_a_minute() {
     let (driver, vm) = (driver(&region()), order(1, 2, 1).vm);
     assert_eq!(driver.observe(vm).await.unwrap_err().kind, ErrorKind::Ambiguous);
     tokio::time::sleep(Duration::from_secs(60)).await;
@@ -68,9 +68,9 @@ async fn a_machine_gets_its_new_type_when_it_is_started() {
     assert_eq!(log, b"GUEST-UP");
 }
 
-/// Whoever drives the zone then: the cloud says of the machine what has become of it.
+/// A new driver sees the same, since the cloud reports the reason.
 #[tokio::test(start_paused = true)]
-async fn a_machine_that_is_taken_back_is_told_from_one_that_somebody_ended() {
+async fn preempted_machine_is_distinguished_from_a_deleted_one() {
     for taken in [true, false] {
         let cloud = region();
         let (node, order) = (driver(&cloud), order(1, 2, 1));
@@ -85,7 +85,7 @@ async fn a_machine_that_is_taken_back_is_told_from_one_that_somebody_ended() {
             assert_eq!((all.instances.len(), all.unseen.len()), (0, 0));
             assert_eq!(node.observe(order.vm).await.unwrap().observed, Observed::Absent);
             assert_eq!(node.has_taken_back(order.vm), taken);
-            // It gets no second one under its key.
+            // No second machine is rented under its key.
             assert_eq!(node.prepare(&order).await.unwrap_err().kind, ErrorKind::Capacity);
             release(&node, order.vm, order.fence).await.unwrap();
         }
@@ -93,9 +93,9 @@ async fn a_machine_that_is_taken_back_is_told_from_one_that_somebody_ended() {
     }
 }
 
-/// So it is after a restore, if a VM was in the zone later than its backup knows.
+/// This happens after a restore, if the VM came to the zone after the backup.
 #[tokio::test(start_paused = true)]
-async fn the_guest_of_a_machine_that_is_in_no_row_can_be_ended() {
+async fn guest_of_an_orphaned_machine_can_be_shut_down() {
     let (cloud, old) = (region(), order(1, 2, 1));
     rent(&driver(&cloud), &old).await.unwrap();
     let restored = driver(&cloud);
@@ -103,7 +103,7 @@ async fn the_guest_of_a_machine_that_is_in_no_row_can_be_ended() {
     tokio::time::sleep(Duration::from_secs(60)).await;
     let orphans = restored.orphans(&BTreeSet::new()).await.unwrap();
     assert_eq!(orphans.iter().map(|orphan| orphan.running).collect::<Vec<_>>(), [false]);
-    // Its VM may come back, and gets a machine of its own.
+    // If its VM returns, it gets a new machine.
     let fence = Fence::new(2, 10);
     let rental = Rental { since: fence, ..Rental::clone(old.rental.as_ref().unwrap()) };
     let order = Order { fence, lease: fence, rental: Some(Arc::new(rental)), ..old };

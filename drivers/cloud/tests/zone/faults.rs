@@ -1,4 +1,4 @@
-//! Whatever a cloud does, there is one machine for each VM that is wanted, and none for others.
+//! Under any cloud fault, each wanted VM has exactly one machine, and other VMs have none.
 
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
@@ -8,11 +8,11 @@ use drivers::{Driver, ErrorKind, Market, Order, owner::orphan_id};
 
 use super::node::{ZONE, driver, driver_of, fence, id, order, region, release, rent};
 
-/// A story of one VM. It ends with one machine, and after the release with none.
+/// A scenario for one VM. It must lead to one machine, and after the release to none.
 struct Story {
     name: &'static str,
     faults: &'static [Fault],
-    /// How late listings have a new machine, seconds.
+    /// Delay before a new machine is listed, seconds.
     late: u64,
     /// Whether another node takes the zone over after the first request.
     taken_over: bool,
@@ -54,7 +54,7 @@ async fn one_machine_is_rented() {
                 (node, order.lease) = (driver(&cloud), fence(3));
             }
             rent(&node, &order).await.expect(&case);
-            // Of a listing that is cut and does not say so nobody can tell what it lacks.
+            // A silently truncated listing can cause a temporary duplicate.
             if !faults.contains(&CutPage) {
                 assert_eq!(cloud.billed().len(), 1, "{case}: it was rented twice");
             }
@@ -72,16 +72,16 @@ async fn one_machine_is_rented() {
     }
 }
 
-/// Some clouds leave a network card or a disk of a machine that they could not make.
+/// Some clouds leave a NIC or a disk behind when a launch fails.
 #[tokio::test(start_paused = true)]
-async fn what_is_left_of_a_machine_is_not_taken_for_the_next_one() {
+async fn leftover_is_not_mistaken_for_the_next_machine() {
     let cloud = region();
     cloud.leave_parts(true);
     cloud.plant(Fault::Break);
     let (node, first) = (driver(&cloud), order(1, 2, 1));
     assert_eq!(node.prepare(&first).await.unwrap_err().kind, ErrorKind::Capacity);
     assert!(cloud.billed()[0].is_leftover());
-    // The VM was placed anew, and the node died before it asked for the next machine.
+    // The VM was placed again, and the node crashed before requesting the next machine.
     let (node, second) = (driver(&cloud), order(1, 3, 4));
     assert_eq!(node.observe(second.vm).await.unwrap().observed, Observed::Absent);
     rent(&node, &second).await.unwrap();
@@ -98,9 +98,9 @@ async fn what_is_left_of_a_machine_is_not_taken_for_the_next_one() {
     assert_eq!(cloud.billed(), []);
 }
 
-/// Clouds list machines, cards and disks by themselves, and one list may be later than another.
+/// Clouds list machines, NICs and disks separately, and one list may lag behind another.
 #[tokio::test(start_paused = true)]
-async fn what_belongs_to_a_machine_that_is_not_listed_yet_is_not_taken_for_it() {
+async fn nic_of_an_unlisted_machine_is_not_mistaken_for_the_machine() {
     let cloud = region();
     cloud.list_late(Duration::from_secs(3));
     cloud.plant(Fault::LoseAnswer);
@@ -125,7 +125,7 @@ async fn what_belongs_to_a_machine_that_is_not_listed_yet_is_not_taken_for_it() 
 }
 
 #[tokio::test(start_paused = true)]
-async fn every_refusal_says_what_it_is_and_leaves_nothing() {
+async fn every_refusal_keeps_its_kind_and_leaves_no_machine() {
     let refusals = ErrorKind::ALL.map(|kind| (Fault::Refuse(kind), kind));
     for (fault, kind) in refusals.into_iter().chain([(Fault::Break, ErrorKind::Capacity)]) {
         let cloud = region();
@@ -137,12 +137,12 @@ async fn every_refusal_says_what_it_is_and_leaves_nothing() {
         let seen = node.observe(order.vm).await;
         let again = rent(&node, &order).await;
         match kind {
-            // It may have been carried out.
+            // The request may have been applied.
             ErrorKind::Ambiguous | ErrorKind::Protocol | ErrorKind::Conflict => {
                 assert_eq!(seen.unwrap_err().kind, ErrorKind::Ambiguous, "{fault:?}");
                 again.unwrap();
             }
-            // The VM is placed anew, under another key.
+            // The VM must be placed again, under another key.
             ErrorKind::Capacity | ErrorKind::Quota => {
                 assert_eq!(seen.unwrap().observed, Observed::Absent, "{fault:?}");
                 assert_eq!(again.unwrap_err().kind, kind, "{fault:?}");
@@ -164,7 +164,7 @@ async fn every_refusal_says_what_it_is_and_leaves_nothing() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn expired_credentials_change_nothing_and_good_ones_go_on() {
+async fn expired_credentials_change_nothing_and_valid_ones_resume_work() {
     let cloud = region();
     let node = driver(&cloud);
     let [first, second] = [order(1, 2, 1), order(2, 3, 1)];
@@ -188,7 +188,7 @@ async fn expired_credentials_change_nothing_and_good_ones_go_on() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn what_is_not_ours_is_counted_and_never_touched() {
+async fn foreign_machines_are_counted_and_never_touched() {
     let cloud = region();
     let order = order(1, 2, 1);
     let key = Key { cluster: id(9), vm: order.vm, since: fence(2) };
@@ -224,9 +224,9 @@ async fn what_is_not_ours_is_counted_and_never_touched() {
     assert_eq!(cloud.billed(), foreign);
 }
 
-/// A listing that lacks a machine ends and rents nothing, whoever looks.
+/// An incomplete listing makes no driver delete or rent anything.
 #[tokio::test(start_paused = true)]
-async fn a_cut_listing_says_nothing() {
+async fn truncated_listing_does_not_prove_absence() {
     let cloud = region();
     let node = driver(&cloud);
     let orders = [order(1, 2, 1), order(2, 3, 1), order(3, 4, 1)];
@@ -251,7 +251,7 @@ async fn a_cut_listing_says_nothing() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_machine_that_somebody_has_deleted_is_not_rented_again_under_its_key() {
+async fn machine_deleted_by_a_user_is_not_rented_again_under_its_key() {
     let cloud = region();
     let node = driver(&cloud);
     let old = order(1, 2, 1);
@@ -267,9 +267,9 @@ async fn a_machine_that_somebody_has_deleted_is_not_rented_again_under_its_key()
     assert_eq!(cloud.billed().len(), 1);
 }
 
-/// Such as its disk, which some clouds do not list as left. Only what no guest has written to is deleted.
+/// A leftover may be a disk that the cloud does not list. It is deleted only if no guest has written to it.
 #[tokio::test(start_paused = true)]
-async fn what_was_made_besides_a_machine_that_fails_late_is_deleted() {
+async fn leftovers_of_a_machine_that_fails_late_are_deleted() {
     for disks_made in [false, true] {
         let cloud = region();
         let node = driver(&cloud);
@@ -281,7 +281,7 @@ async fn what_was_made_besides_a_machine_that_fails_late_is_deleted() {
         let disk = Machine { id, machine: String::new(), state: State::Broken, ..machine };
         cloud.rent_elsewhere(disk);
         if !disks_made {
-            // Its VM waits until it can be deleted.
+            // The VM waits until the leftover can be deleted.
             cloud.plant(Fault::Refuse(ErrorKind::Permanent));
             assert_eq!(node.prepare(&order).await.unwrap_err().kind, ErrorKind::Transient);
         }
@@ -293,7 +293,7 @@ async fn what_was_made_besides_a_machine_that_fails_late_is_deleted() {
     }
 }
 
-/// Its disks are the only ones with what its guest wrote.
+/// Its disks hold the only copy of the guest's data.
 #[tokio::test(start_paused = true)]
 async fn a_machine_that_breaks_after_it_ran_is_kept() {
     let cloud = region();
@@ -302,14 +302,14 @@ async fn a_machine_that_breaks_after_it_ran_is_kept() {
     rent(&node, &order).await.unwrap();
     cloud.befall(&cloud.billed()[0].id, State::Broken);
     let order = Order { disks_made: true, ..order };
-    // A start that is asked for once more makes the instance anew.
+    // A repeated start recreates the instance, so `prepare` is checked too.
     for asked in [node.start(&order).await, node.prepare(&order).await] {
         assert_eq!(asked.unwrap_err().kind, ErrorKind::Permanent);
     }
     assert_eq!(cloud.billed().len(), 1);
 }
 
-/// Only that has what the guest wrote, whatever the ids of the others.
+/// Only the first has the guest's data, however the ids sort.
 #[tokio::test(start_paused = true)]
 async fn of_two_machines_with_one_key_the_first_is_kept() {
     for (id, is_new) in [("m-99", true), ("m-0", true), ("m-99", false), ("m-0", false)] {
@@ -328,7 +328,7 @@ async fn of_two_machines_with_one_key_the_first_is_kept() {
     }
 }
 
-/// A cloud's operator may do that. It stays the machine of its VM, whoever drives the zones.
+/// A cloud's operator may move it. It stays its VM's machine, for new drivers too.
 #[tokio::test(start_paused = true)]
 async fn a_machine_that_was_moved_to_another_zone_is_kept() {
     const OTHER: &str = "x-1b";
@@ -365,7 +365,7 @@ async fn a_machine_that_was_moved_to_another_zone_is_kept() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn nothing_is_changed_when_the_lease_is_about_to_end() {
+async fn nothing_is_changed_when_the_lease_is_about_to_expire() {
     let cloud = region();
     let shared = Arc::new(RentedRegion::new(cloud.clone()));
     let order = order(1, 2, 1);

@@ -1,5 +1,5 @@
-//! Many short histories from seeds: nodes come and go, VMs too, and the cloud has all its faults. Once it is calm, what is
-//! billed is what is wanted.
+//! Short seeded histories with node takeovers, created and deleted VMs, and cloud faults. Once the faults stop, the
+//! billed machines must be exactly the wanted ones.
 
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
@@ -22,14 +22,14 @@ impl Random {
     }
 }
 
-/// What the cluster's state says.
+/// A zone under test, with a model of the cluster's state.
 struct History {
     random: Random,
     cloud: Arc<Simulated>,
     node: ZoneDriver,
     revision: u64,
     lease: u64,
-    /// For each VM the entry that placed it, and whether it is wanted or on its way out.
+    /// For each VM, the log entry that placed it, and whether it is wanted (false: deleting).
     vms: BTreeMap<u64, (u64, bool)>,
 }
 
@@ -87,8 +87,8 @@ impl History {
         tokio::time::sleep(Duration::from_secs(pause)).await;
     }
 
-    /// Deletes machines that no VM has, as the host's actor does. There are some if a listing was cut and did not say so:
-    /// then a VM is placed anew whose machine is only not seen.
+    /// Deletes orphans, as the host's actor does. A silently truncated listing can cause them: a VM is placed again
+    /// although its machine exists.
     async fn sweep(&self) {
         let placed = self.vms.keys().map(|vm| id(*vm)).collect();
         for orphan in self.node.orphans(&placed).await.unwrap_or_default() {
@@ -96,7 +96,7 @@ impl History {
         }
     }
 
-    /// Does what each VM needs, as the host's actor does, and may be interrupted.
+    /// Reconciles each VM, as the host's actor does. Calls are cancelled after a random time.
     async fn act(&mut self) {
         for (vm, (since, wanted)) in self.vms.clone() {
             let order = order(vm, since, self.lease);
@@ -114,7 +114,7 @@ impl History {
                 && let Ok(seen) = self.node.observe(order.vm).await
                 && seen.observed == Observed::Absent
             {
-                // It is placed anew.
+                // Place the VM again.
                 let since = self.next_revision();
                 self.vms.insert(vm, (since, true));
             }
@@ -123,7 +123,7 @@ impl History {
 }
 
 #[tokio::test(start_paused = true)]
-async fn what_is_billed_is_what_is_wanted() {
+async fn billed_machines_converge_to_the_wanted_ones() {
     for seed in 0..400 {
         let mut history = History::new(seed);
         for _ in 0..40 {

@@ -1,4 +1,4 @@
-//! What a region costs in which nothing happens: one listing a minute, whatever is asked of the drivers of its zones.
+//! An idle region costs one listing a minute, however often its zone drivers are called.
 
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
@@ -11,7 +11,7 @@ use super::node::{driver_of, id, order, region, rent};
 const VMS: u64 = 5;
 const HOUR: u64 = 3_600;
 
-/// What a node asks of a zone that it drives, and what people ask who look at it.
+/// Makes the read calls that a node and its users make on a zone.
 async fn look(zone: &ZoneDriver, vms: &BTreeSet<u64>) {
     let placed = vms.iter().map(|vm| id(*vm)).collect();
     assert_eq!(zone.observe_all().await.unwrap().instances.len(), vms.len());
@@ -23,7 +23,7 @@ async fn look(zone: &ZoneDriver, vms: &BTreeSet<u64>) {
     }
 }
 
-/// How often the cloud lists its machines in an hour in which each zone is looked at after so many seconds.
+/// Counts the listings in an hour in which each zone is read every `pause` seconds.
 async fn listings(cloud: &Simulated, zones: &[(ZoneDriver, BTreeSet<u64>)], pause: u64) -> u64 {
     let before = cloud.listings();
     for _ in 0..HOUR / pause {
@@ -36,7 +36,7 @@ async fn listings(cloud: &Simulated, zones: &[(ZoneDriver, BTreeSet<u64>)], paus
 }
 
 #[tokio::test(start_paused = true)]
-async fn nothing_that_is_asked_of_an_idle_region_has_it_listed_more_than_once_a_minute() {
+async fn idle_region_is_listed_once_a_minute_however_often_it_is_read() {
     let cloud = region();
     let shared = Arc::new(RentedRegion::new(cloud.clone()));
     let mut zones = Vec::new();
@@ -48,11 +48,11 @@ async fn nothing_that_is_asked_of_an_idle_region_has_it_listed_more_than_once_a_
         }
         zones.push((zone, vms));
     }
-    // Something is under way for a while after the last change.
+    // The region counts as busy for a while after the last change.
     listings(&cloud, &zones, 10).await;
     for pause in [1, 10, 60] {
         let listed = listings(&cloud, &zones, pause).await;
-        // One less when the first look of the hour comes soon after the last one before.
+        // 59 if the hour begins while the previous listing is still cached.
         assert!((59..=60).contains(&listed), "each {pause} s: {listed} listings in an hour");
     }
 }

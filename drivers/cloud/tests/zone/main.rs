@@ -1,5 +1,5 @@
-//! Renting in a simulated cloud, with all that can go wrong there. The clock stands still but for what is waited for.
-//! `aws` and `openstack` use the real drivers, against scripted responses.
+//! Tests of the zone driver against a simulated cloud with faults, on tokio's paused clock. `aws` and `openstack` use
+//! the real drivers, against scripted responses.
 #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
 mod adopts;

@@ -8,7 +8,7 @@ use drivers::{Driver, ExpectedMachine, Market};
 
 use super::node::{driver, legacy, order, region, rent};
 
-/// What a driver reports after it has looked for five minutes.
+/// Returns what a driver observes after polling for five minutes.
 async fn conclusion(node: &ZoneDriver, vm: VmId) -> Observed {
     for _ in 0..10 {
         let _ = (node.observe_all().await, node.observe(vm).await);

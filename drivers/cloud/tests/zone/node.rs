@@ -1,4 +1,4 @@
-//! A node that drives a zone, and does again what has failed, as the host's actor does.
+//! Test helpers that drive a zone and retry failures, as the host's actor does.
 
 use std::{sync::Arc, time::Duration};
 
@@ -22,7 +22,7 @@ pub fn region() -> Arc<Simulated> {
     Arc::new(Simulated::new("test", "x-1"))
 }
 
-/// A driver of a zone of that region, whose lease lasts.
+/// Creates a driver for `ZONE`, whose lease always has 20 s left.
 pub fn driver(cloud: &Arc<Simulated>) -> ZoneDriver {
     driver_of(ZONE, &Arc::new(RentedRegion::new(cloud.clone())), 20)
 }
@@ -32,7 +32,7 @@ pub fn driver_of(zone: &str, region: &Arc<RentedRegion>, left: u64) -> ZoneDrive
     ZoneDriver::new(region.clone(), zone.to_owned(), id(1), left)
 }
 
-/// An order for a VM that was placed by entry `since`, decided under the lease of entry `lease`.
+/// Builds an order for a VM placed by log entry `since`, under the lease of entry `lease`.
 pub fn order(vm: u64, since: u64, lease: u64) -> Order {
     let name = |text: &str| Name::new(text).unwrap();
     let rental = Rental {
@@ -60,7 +60,7 @@ pub fn resized(order: &Order, machine: &str) -> Order {
     Order { rental, generation: order.generation + 1, ..order.clone() }
 }
 
-/// A machine that somebody else has there.
+/// Builds a foreign machine in `ZONE`.
 pub fn legacy(id: &str) -> Machine {
     Machine {
         id: id.to_owned(),
@@ -77,12 +77,12 @@ pub fn legacy(id: &str) -> Machine {
     }
 }
 
-/// Whether the host's actor has the same done again, and does not place the VM anew or give up.
+/// Whether the host's actor retries after this error, instead of placing the VM again or giving up.
 fn may_pass(kind: ErrorKind) -> bool {
     !kind.is_permanent() && !matches!(kind, ErrorKind::Capacity | ErrorKind::Quota)
 }
 
-/// Has something done until it is, or cannot be.
+/// Runs an action up to 20 times, until it succeeds or its error is not retryable.
 pub async fn insist<F: Future<Output = Result<(), DriverError>>>(
     mut action: impl FnMut() -> F,
 ) -> Result<(), DriverError> {

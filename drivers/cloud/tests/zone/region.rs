@@ -22,7 +22,7 @@ async fn an_idle_region_is_listed_once_a_minute_and_a_busy_one_every_ten_seconds
         }
         cloud.listings() - before
     };
-    // The drivers are new, and others may have rented something.
+    // The region starts out busy, since other nodes may have rented something.
     sweep(60).await;
     assert_eq!(sweep(600).await, 10);
     rent(&zones[0], &order(1, 2, 1)).await.unwrap();
@@ -31,7 +31,7 @@ async fn an_idle_region_is_listed_once_a_minute_and_a_busy_one_every_ten_seconds
 }
 
 #[tokio::test(start_paused = true)]
-async fn who_waits_for_a_listing_that_fails_does_not_ask_again() {
+async fn failed_listing_is_not_cached() {
     let cloud = region();
     let shared = Arc::new(RentedRegion::new(cloud.clone()));
     let zone = driver_of("x-1a", &shared, 20);

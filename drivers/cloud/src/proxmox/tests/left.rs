@@ -1,4 +1,4 @@
-//! What is left of machines that were begun, and what goes with those that are deleted.
+//! Tests of abandoned clones, and of the disks that are deleted with a VM.
 
 use super::*;
 use crate::{
@@ -9,16 +9,16 @@ use crate::{
     },
 };
 
-/// A large template is copied for longer than that, and the machine is asked for all the while.
+/// Cloning a large template can take longer than `GIVEN_UP`, but the caller keeps retrying meanwhile.
 #[tokio::test]
-async fn only_what_nobody_goes_on_with_is_left_behind() {
+async fn untagged_vm_is_abandoned_only_if_it_is_not_requested() {
     let vmid = number_of(&key(7));
     let config = format!("/nodes/pve1/qemu/{vmid}/config");
     let (begun, done) = (first_notes(&wanted()), notes(&wanted()));
     for (notes, is_wanted, expected) in [
         (&begun, true, (None, "1x1024", State::Stopped)),
         (&begun, false, (Some(key(7)), "", State::Broken)),
-        // A person has removed its tags.
+        // A user has removed its tags.
         (&done, false, (Some(key(7)), "1x1024", State::Stopped)),
     ] {
         let copy = json!({
@@ -43,9 +43,9 @@ async fn only_what_nobody_goes_on_with_is_left_behind() {
     }
 }
 
-/// An adopted VM may have the number of a VM of another cluster, and both clusters their disks on one storage.
+/// A VM of another cluster may have the same number as an adopted one, and disks on the same storage.
 #[tokio::test]
-async fn with_an_adopted_vm_go_only_the_disks_that_it_names() {
+async fn deleting_an_adopted_vm_keeps_unreferenced_disks() {
     let (rented, adopted) = (key(7), Key { vm: adopt("100"), ..key(7) });
     for (its, vmid, expected) in [(rented, number_of(&rented), "1"), (adopted, 100, "0")] {
         let path = format!("/nodes/pve1/qemu/{vmid}");

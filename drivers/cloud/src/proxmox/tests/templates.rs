@@ -2,7 +2,7 @@
 
 use super::*;
 
-/// Its disk is on storage that they do not share, so a copy for another node would be refused.
+/// The nodes share no storage, so cloning to another node would be refused.
 #[tokio::test]
 async fn a_disk_becomes_a_template_on_each_node() {
     let stand = Stand::start(&[]).await;
@@ -34,7 +34,7 @@ async fn a_disk_becomes_a_template_on_each_node() {
     assert_eq!(to["target"], "pve2");
     assert_eq!(*made_there, format!("/nodes/pve2/qemu/{}/template", second["vmid"]));
 
-    // Whoever asks again goes on with what is there: on one node all is done, on the other the disk.
+    // A retry resumes: one node's template is finished, and the other's disk is imported.
     let there = |vmid: &str, template: u8, lock: &str| {
         json!({
             "type": "qemu", "vmid": vmid, "node": "pve1", "template": template, "lock": lock,
