@@ -1,4 +1,4 @@
-//! What drivers report: instances, usage, the host.
+//! Drivers' reports about instances, usage and the host.
 
 use std::{collections::BTreeMap, path::PathBuf};
 

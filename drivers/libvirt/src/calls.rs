@@ -23,7 +23,7 @@ use crate::{
 /// Classes of calls. Each has its own concurrency limit.
 #[derive(Clone, Copy)]
 pub(crate) enum Kind {
-    /// Reads libvirt's state or files, without contacting QEMU.
+    /// Uses only libvirt's state and files, without contacting QEMU.
     Look,
     /// Changes an instance.
     Act,
@@ -102,7 +102,7 @@ impl LibvirtHost {
         })
     }
 
-    /// Runs a read-only call.
+    /// Runs a call that needs neither an instance's lock nor a response from QEMU.
     pub(crate) async fn blocking<T: Send + 'static>(
         &self,
         call: impl FnOnce(&Inner) -> Result<T, DriverError> + Send + 'static,

@@ -1,8 +1,8 @@
 //! Incoming and outgoing migrations.
 //!
 //! libvirt migrates a guest from daemon to daemon, so a migration can outlive its caller and even this process. The
-//! guest arrives paused (`VIR_MIGRATE_PAUSED`). Whichever response is lost between the daemons, it runs only when the
-//! driver resumes it.
+//! guest arrives paused (`VIR_MIGRATE_PAUSED`). It runs only when the driver resumes it, even if a response between the
+//! daemons is lost.
 
 mod departure;
 mod landing;

@@ -44,7 +44,7 @@ pub struct RemoteDriver {
     listening: tokio::task::JoinHandle<()>,
 }
 
-/// Changes buffered for a slow subscriber. One that misses some observes all instances.
+/// Changes buffered for a slow subscriber. After an overflow it must observe all instances.
 const CHANGES: usize = 1_024;
 
 impl RemoteDriver {

@@ -65,7 +65,7 @@ impl Inner {
 }
 
 impl Frozen {
-    /// Lets the guest write again.
+    /// Thaws the file systems and waits for the result.
     pub(crate) fn thaw(self) -> Thawed {
         drop(self.over);
         self.thawing.join().unwrap_or_default()
