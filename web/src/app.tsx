@@ -1,4 +1,4 @@
-// The frame of all pages: navigation, the page at the address, and the foot.
+// The layout of all pages: navigation, the current page and the footer.
 import { useEffect } from "preact/hooks";
 import { useCell } from "./live/cell";
 import { session } from "./api/session";
@@ -43,6 +43,6 @@ function Current() {
   if (project && spot) return <Heading title={text.pages[spot.id] ?? ""}>{text.nav.scope(project)}</Heading>;
   if (!found) return <Heading title={text.missing.title}>{text.missing.what(path)}</Heading>;
   const Page = found.page.page;
-  // A page of another object begins anew.
+  // The key resets the page's state when it shows another object.
   return <Page key={`${found.page.path} ${found.names.join(" ")}`} names={found.names} />;
 }

@@ -1,4 +1,4 @@
-// Begins the pages.
+// The dashboard's entry point.
 import { render } from "preact";
 import { begin } from "./api/session";
 import { App } from "./app";
@@ -11,7 +11,7 @@ listenForKeys(
   () => <Palette />,
   () => <Help />,
 );
-// Until here the browser has shown what stands in index.html.
+// Remove the placeholder of index.html.
 document.body.replaceChildren();
 render(<App />, document.body);
 void begin();

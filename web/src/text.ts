@@ -1,4 +1,4 @@
-// All texts of the pages, in one place. Names that people chose are only ever put in as text.
+// All of the dashboard's texts. User-chosen names are only ever inserted as text, never as HTML.
 import { common } from "./text/common";
 import { deeds } from "./text/deeds";
 import { disks } from "./text/disks";

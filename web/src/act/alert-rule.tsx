@@ -1,4 +1,4 @@
-// Rules that raise alerts, and silences that end early.
+// Actions to set and delete alert rules, and to end silences.
 import { change } from "../api/call";
 import type { AlertRule, Silence } from "../api/schema";
 import { to } from "../nav/route";

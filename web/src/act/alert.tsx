@@ -1,4 +1,4 @@
-// What people do to alerts: say that they know, or keep the notifications quiet for a while.
+// Actions on alerts: acknowledge and silence.
 import { change } from "../api/call";
 import type { Alert } from "../api/schema";
 import { to } from "../nav/route";
@@ -16,7 +16,7 @@ export const acknowledge = (alert: Alert) =>
     (error: Error) => say(error.message),
   );
 
-/** Silences what an alert is about; without one, whatever is filled in. */
+/** Opens the dialog for a new silence, prefilled from the alert if one is given. */
 export function silence(alert: Partial<Alert> = {}): void {
   openDialog(
     <Act

@@ -1,4 +1,4 @@
-// What people do to volumes and snapshots.
+// Actions on volumes and snapshots.
 import { change, get } from "../api/call";
 import type { Outcome, Snapshot, Vm, Volume } from "../api/schema";
 import { to } from "../nav/route";
@@ -37,7 +37,7 @@ export function createVolume(projects: string[], pools: string[]): void {
   );
 }
 
-/** Attaches a volume to a VM: one of both is known, the other is chosen. */
+/** Opens the dialog to attach a volume to a VM. One list has a single entry, and the user chooses from the other. */
 export function attach(volumes: Volume[], vms: Pick<Vm, "name">[]): void {
   const [volume, vm] = [volumes[0]?.name ?? "", vms[0]?.name ?? ""];
   const project = volumes[0]?.project;
@@ -97,7 +97,7 @@ export function deleteVolume(volume: Volume): void {
   );
 }
 
-/** A name that sorts by time, for whoever has no better one. */
+/** The default snapshot name, which sorts by time. */
 const usualName = () => new Date().toISOString().slice(0, 16).replace(/[T:]/g, "-");
 
 export function takeSnapshot(vm: Vm): void {

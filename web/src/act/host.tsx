@@ -1,4 +1,4 @@
-// What people do to hosts.
+// Actions on hosts.
 import { change } from "../api/call";
 import type { Host, Outcome, PreviewDrainResponse } from "../api/schema";
 import { go, to } from "../nav/route";
@@ -18,10 +18,10 @@ async function send(deed: string, host: Host): Promise<void> {
   say(t.asked(text.hostVerbs[deed] ?? deed, host.name ?? ""), operation);
 }
 
-/** Opening a host again takes nothing away, so it does not ask. */
+/** Uncordons or restores a host. Both are harmless, so there is no confirmation. */
 export const open = (deed: "uncordon" | "restore", host: Host) => void send(deed, host).catch((error: Error) => say(error.message));
 
-/** Asks the host's driver whether it answers, as an operation. */
+/** Starts an operation that checks whether the host's driver responds. */
 export const probe = (host: Host) =>
   void change<Outcome>("POST", "/v1/operations:probe", { hosts: [host.name] }).then(
     ({ operation }) => go(to`/operations/${operation}`),
@@ -38,7 +38,7 @@ export function cordon(host: Host): void {
 
 export const drain = (host: Host) => openDialog(<Drain host={host} />);
 
-/** Says of each VM where it would go, before anything is done. */
+/** The drain dialog, with a preview of where each VM would go. */
 function Drain({ host }: { host: Host }) {
   const { value } = useAsked<PreviewDrainResponse>(`${path(host)}:previewDrain`);
   const vms = value?.vms ?? [];
@@ -92,7 +92,7 @@ export function removeHost(host: Host): void {
   );
 }
 
-/** Labels are typed as the CLI takes them: `KEY=VALUE`, one a line. */
+/** Opens the dialog to edit labels, typed as for the CLI: one `KEY=VALUE` per line. */
 export function labelHost(host: Host): void {
   const before = host.labels ?? {};
   const parts = (typed?: string) => {

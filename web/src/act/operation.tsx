@@ -1,4 +1,4 @@
-// What people do to operations that run or are stuck.
+// Actions on running and stuck operations.
 import { change } from "../api/call";
 import type { Operation } from "../api/schema";
 import { to } from "../nav/route";
@@ -12,7 +12,7 @@ import { openDialog } from "../ui/dialog";
 const t = text.operations;
 const send = (deed: string, operation: Operation) => change("POST", to`/v1/operations/${operation.id}` + `:${deed}`);
 
-/** One after the other: there may be thousands. */
+/** Retries operations one at a time, because there may be thousands. */
 export async function retry(...operations: Operation[]): Promise<void> {
   try {
     for (const operation of operations) await send("retry", operation);

@@ -1,4 +1,4 @@
-// What people do to accounts at clouds.
+// Actions on providers (cloud accounts).
 import { change, get } from "../api/call";
 import type { Currency, Offer, Provider } from "../api/schema";
 import { go, to } from "../nav/route";

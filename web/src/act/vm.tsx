@@ -1,4 +1,4 @@
-// What people do to VMs: one at a time or many at once.
+// Actions on one VM or many.
 import { change } from "../api/call";
 import { session } from "../api/session";
 import type { ExplainVmResponse, Outcome, Vm } from "../api/schema";
@@ -19,7 +19,7 @@ export type Deed = (typeof DEEDS)[number];
 
 const t = text.vmActs;
 
-/** The phases in which each makes sense. */
+/** The phases in which each action is offered. */
 const FROM: Record<Deed, Vm["phase"][]> = {
   start: ["stopped", "failed"],
   resume: ["paused"],
@@ -30,10 +30,10 @@ const FROM: Record<Deed, Vm["phase"][]> = {
   delete: ["running", "paused", "stopped", "pending", "failed", "creating", "starting", "restarting", "unknown", "migrating"],
 };
 
-/** What some need of the driver of the VM's host. */
+/** The capability that an action needs on the VM's host. */
 const NEEDS: Partial<Record<Deed, string>> = { migrate: "migrate", pause: "pause" };
 
-/** Whether the VM's host supports something. Credentials of a project see no hosts, but which VMs are rented. */
+/** Whether the VM's host has a capability. Project credentials cannot see hosts, so they assume it unless the VM is rented. */
 export function supports(vm: Vm, capability: string): boolean {
   const host = hostNamed(vm.host);
   return host ? (host.capabilities ?? []).includes(capability) : !vm.rental;
@@ -52,7 +52,7 @@ async function send(deed: Deed, vm: Vm, body: object = {}): Promise<void> {
   say(t.asked(t.verbs[deed], vm.name ?? ""), (await asked).operation);
 }
 
-/** VMs that were just asked to start or resume: a second click is the same wish. */
+/** VMs that were just asked to start or resume, so that a second click is ignored. */
 const begun = new Set<string | undefined>();
 const SETTLED_MS = 1500;
 
@@ -65,7 +65,7 @@ function begin(deed: Deed, vm: Vm): void {
     .then(() => setTimeout(() => begun.delete(vm.id), SETTLED_MS));
 }
 
-/** Starts what only gives and asks before what takes something away. */
+/** Starts or resumes a VM at once. Every other action opens a dialog first. */
 export function actOn(deed: Deed, vm: Vm): void {
   if (deed === "migrate") return openDialog(<Migrate vm={vm} />);
   const interrupts = deed !== "start" && deed !== "resume";
@@ -118,12 +118,12 @@ function Migrate({ vm }: { vm: Vm }) {
 }
 
 const NAMED = 12;
-/** Beyond this number, nobody can look at each: then the number has to be typed, and a command with all names is of no use. */
+/** Above this many VMs, the user must type their number to confirm, and the CLI command is not shown. */
 const SURE_MAX = 50;
-/** The cluster takes so many VMs at once. */
+/** The API's limit of VMs in one request. */
 const ACT_MAX = 1024;
 
-/** One question for all, and one operation with a part for each VM. */
+/** Confirms once for all VMs, then starts a parent operation with a child for each VM. */
 export function actOnMany(deed: Deed, chosen: Vm[], done: () => void): void {
   const vms = chosen.filter((vm) => fits(deed, vm));
   const left = chosen.length - vms.length;
@@ -139,7 +139,7 @@ export function actOnMany(deed: Deed, chosen: Vm[], done: () => void): void {
         for (let from = 0; from < vms.length; from += ACT_MAX) {
           const part = vms.slice(from, from + ACT_MAX).map(({ id }) => id);
           const { operation } = await change<Outcome>("POST", "/v1/projects/-/vms:act", { action: deed, vms: part });
-          // Its page has the answer for each VM.
+          // The operation's page shows the result for each VM.
           say(t.asked(t.verbs[deed], many), operation);
         }
         done();

@@ -1,4 +1,4 @@
-// Requests to the API, with the habits that each of them needs.
+// API requests, with timeouts, retries, request ids and session renewal.
 import { Cell } from "../live/cell";
 
 export interface Violation {
@@ -11,13 +11,13 @@ interface Detail {
   fieldViolations?: Violation[];
 }
 
-/** Fields are named as in the .proto files, and here as in JSON. */
+/** Converts a field name from its .proto form to its JSON form. */
 const camel = (name: string) => name.replace(/_(\w)/g, (_, letter: string) => letter.toUpperCase());
 
-/** What the cluster answered instead of doing what was asked. */
+/** An error response from the API. Status 0: there was no response, or the change was not sent. */
 export class Refusal extends Error {
   readonly reason: string;
-  /** What is wrong with each field, by the field's name. */
+  /** Validation errors, by field name. */
   readonly fields: Record<string, string> = {};
 
   constructor(readonly status: number, message: string, details: Detail[] = []) {
@@ -27,19 +27,19 @@ export class Refusal extends Error {
   }
 }
 
-/** The newest revision that the page has seen. With it the cluster tells a late retry from a new request. */
+/** The newest revision that the page has seen. The cluster uses it to distinguish a late retry from a new request. */
 export const seen = { revision: "0" };
 
-/** Asks for a credential over the page, and returns when there is a session again. */
+/** Shows the sign-in dialog, and resolves when there is a session again. */
 export const renewal = { ask: async (): Promise<void> => undefined };
 
-/** Whether nothing can be decided, because a majority of the nodes is missing. Reads then return what one node has. */
+/** Whether the cluster has lost its majority. Reads then return one node's stale state. */
 export const undecided = new Cell(false);
-/** Reads that have no response yet. Those that wait for a majority are sent again as soon as it is missing. */
+/** Pending reads. They are aborted and retried as stale reads as soon as the majority is lost. */
 const reads = new Set<AbortController>();
 undecided.listen(() => reads.forEach((read) => read.abort()));
 
-/** Calls that have no `freshness`, or that ask a host. */
+/** Calls that have no `freshness` parameter, or that query a host. */
 const AS_IT_IS = /^\/v1\/(session|search|version|events)|\/(foreign|orphans)\b|:(consoleLog|picture|previewDrain|usage)\b/;
 const fresh = (path: string) => (undecided.get() && !AS_IT_IS.test(path) ? `${path}${path.includes("?") ? "&" : "?"}freshness.stale=true` : path);
 
@@ -53,7 +53,7 @@ export async function get<T>(path: string, signal?: AbortSignal): Promise<T> {
   return (await (await send("GET", path, undefined, signal)).json()) as T;
 }
 
-/** Asks once and for a short time only, for what is asked again soon anyway. */
+/** Reads with a short timeout and no retries, for polling. */
 export async function glance<T>(path: string, limitMs: number): Promise<T> {
   const answer = await once("GET", path, undefined, AbortSignal.timeout(limitMs));
   if (answer.status === 401) await renewal.ask();
@@ -61,9 +61,9 @@ export async function glance<T>(path: string, limitMs: number): Promise<T> {
   return (await answer.json()) as T;
 }
 
-/** Sends a change. It takes effect once, however often it must be repeated on the way. */
+/** Sends a change. Its request id makes it take effect only once, however often it is retried. */
 export async function change<T = unknown>(method: Method, path: string, body: object = {}): Promise<T> {
-  // It would wait for a majority, and take effect when the user has long given it up.
+  // The request would wait for a majority, and could take effect long after the user has given up.
   if (undecided.get()) throw new Refusal(0, "");
   const mutation = { requestId: crypto.randomUUID(), sinceRevision: seen.revision };
   if (method === "DELETE") {
@@ -74,12 +74,12 @@ export async function change<T = unknown>(method: Method, path: string, body: ob
   return (await (await send(method, path, { ...body, mutation })).json()) as T;
 }
 
-/** Sends a question that needs a body, such as a plan. It changes nothing. */
+/** Sends a POST without a request id, for calls such as a plan that do not change the cluster's state. */
 export async function question<T>(path: string, body: object, signal?: AbortSignal): Promise<T> {
   return (await (await send("POST", path, body, signal)).json()) as T;
 }
 
-/** Opens an answer that does not end. */
+/** Opens an event stream. */
 export async function stream(path: string, signal: AbortSignal): Promise<ReadableStream<Uint8Array>> {
   const answer = await fetch(path, { headers: { ...OWN_HEADER, accept: "text/event-stream" }, signal });
   if (!answer.ok || !answer.body) throw await refusal(answer);
@@ -124,7 +124,7 @@ function once(method: Method, path: string, body?: object, signal?: AbortSignal)
   });
 }
 
-/** `AbortSignal.any` is younger than the browsers that we support. */
+/** Replaces `AbortSignal.any`, which some supported browsers lack. */
 function either(a: AbortSignal, b: AbortSignal): AbortSignal {
   const both = new AbortController();
   for (const signal of [a, b]) {

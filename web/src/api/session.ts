@@ -1,4 +1,4 @@
-// Who is signed in. The credential itself is in a cookie that no script can read.
+// The user's session. The credential itself is in a cookie that scripts cannot read.
 import { Cell } from "../live/cell";
 import { Refusal, get, question, renewal, send } from "./call";
 
@@ -9,23 +9,23 @@ export interface Session {
   /** The only project that the credential is for; absent for the whole cluster. */
   project?: string;
   expiresAt?: string;
-  /** The identity provider, if the person signed in at one. */
+  /** The identity provider, if the user signed in through one. */
   issuer?: string;
 }
 
-/** `undefined` until the cluster has answered; `null` when nobody is signed in. */
+/** `undefined` until the cluster has responded; `null` if the user is not signed in. */
 export const session = new Cell<Session | null | undefined>(undefined);
-/** Whether the session ended under an open page. */
+/** Whether the session ended while the page was open. */
 export const ended = new Cell(false);
 
-/** Whether somebody came with a one-time code that no longer counts. */
+/** Whether the one-time code in the URL was rejected. */
 export const spent = new Cell(false);
 
 let renewed: Promise<void> | undefined;
 let resume: () => void = () => undefined;
 
 renewal.ask = () => {
-  // Before the first sign-in the page itself asks, and what it had asked for is asked again after it.
+  // Before the first sign-in, the sign-in page is shown instead of the dialog. Waiting requests are retried afterwards.
   ended.set(Boolean(session.get()));
   return (renewed ??= new Promise((done) => (resume = done)));
 };
@@ -35,33 +35,33 @@ export async function signIn(secret: string): Promise<void> {
   goOn(await question<Session>("/v1/session", { secret }));
 }
 
-/** The identity providers at which people can sign in. */
+/** Lists the identity providers for sign-in. */
 export const issuers = async (): Promise<string[]> => (await get<{ issuers?: string[] }>("/v1/session/issuers")).issuers ?? [];
 
-/** Why nobody is signed in who has come back from an identity provider: what the cluster says, or the provider's code. */
+/** Why a sign-in through an identity provider failed: the cluster's error, or the provider's error code. */
 export const turnedAway = new Cell<unknown>(undefined);
 
-/** Where the page is that an identity provider sends people back to. */
+/** The path to which an identity provider redirects back. */
 const RETURN = "/signed-in";
 const BACK = "novacron-back";
 
-/** Goes to an identity provider. The page that was open is remembered, in this tab alone. */
+/** Redirects to an identity provider, and remembers the current page for this tab. */
 export async function leaveFor(issuer: string, project: string): Promise<void> {
   const { url } = await question<{ url: string }>("/v1/session:begin", { issuer, project, origin: location.origin });
   sessionStorage.setItem(BACK, location.pathname + location.search);
   location.assign(url);
 }
 
-/** Signs in whoever comes back from an identity provider. */
+/** Completes a sign-in after the redirect from an identity provider. */
 async function comeBack(): Promise<void> {
   const told = new URLSearchParams(location.search);
   const back = sessionStorage.getItem(BACK) ?? "/";
-  // The code is of no use to anybody else, and a reload must not send it again.
+  // Remove the code from the URL, so that a reload does not send it again.
   history.replaceState(null, "", back.startsWith(RETURN) ? "/" : back);
   dispatchEvent(new PopStateEvent("popstate"));
   const [code, state] = [told.get("code"), told.get("state")];
   try {
-    // Anybody can write a link to this page, so that it must not show any text from its address.
+    // An attacker can craft a link to this page, so never show free text from the URL.
     if (!code) throw /^[a-z_]{1,40}$/.exec(told.get("error") ?? "")?.[0] ?? "?";
     session.set(await question<Session>("/v1/session:finish", { code, state }));
   } catch (error) {
@@ -69,7 +69,7 @@ async function comeBack(): Promise<void> {
   }
 }
 
-/** Goes on if somebody has signed in on another page meanwhile. */
+/** Resumes the session if the user has signed in from another tab meanwhile. */
 export async function lookAgain(): Promise<void> {
   const found = await get<Session>("/v1/session").catch(() => undefined);
   if (found) goOn(found);
@@ -84,12 +84,12 @@ function goOn(found: Session): void {
 
 export async function signOut(): Promise<void> {
   await send("DELETE", "/v1/session");
-  // Drafts go, and the page is a fresh one: nothing of what one person saw or typed is left for the next.
+  // Clear drafts and reload, so that nothing is left for the next user.
   sessionStorage.clear();
   location.assign("/");
 }
 
-/** Takes up the session that the browser has, or signs in with the code that `novacron dashboard` put into the address. */
+/** Uses the browser's existing session, or signs in with the code that `novacron dashboard` put into the URL. */
 export async function begin(): Promise<void> {
   if (location.pathname === RETURN) await comeBack();
   if (session.get()) return;

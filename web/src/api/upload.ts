@@ -1,4 +1,4 @@
-// Sends a file to the cluster in pieces: each passes every proxy, and is sent again if no answer comes.
+// Uploads a file in pieces that are small enough for any proxy. A piece is resent if there is no response.
 import { question } from "./call";
 import type { ImageFile, UploadImagePieceResponse } from "./schema";
 
@@ -10,7 +10,7 @@ interface Uploaded {
   files: ImageFile[];
 }
 
-/** Uploads a disk for an image, and tells how many bytes are there. The cluster looks at what it is. */
+/** Uploads a disk for an image, and reports the bytes sent so far. The cluster validates the content. */
 export async function uploadDisk(disk: File, tell: (sent: number) => void, signal: AbortSignal): Promise<Uploaded> {
   const sizeBytes = String(disk.size);
   const upload = crypto.randomUUID();

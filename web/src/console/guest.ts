@@ -1,22 +1,22 @@
-// What terminals and screens have in common.
+// The interface shared by the terminal and the screen.
 export interface Setting {
   /** The element in which the guest is shown. */
   target: HTMLElement;
   /** The VM's path in the API. */
   vm: string;
-  /** Ends everything. */
+  /** Aborts all connections and listeners. */
   signal: AbortSignal;
-  /** Takes the focus out of the guest, which would keep every key. */
+  /** Moves the focus out of the guest, which otherwise captures every key. */
   leave: () => void;
 }
 
 export interface Guest {
-  /** Shows what comes through a socket and sends what people type, until the socket ends. Resolves when they can type. */
+  /** Shows the socket's output and sends the user's input until it closes. Resolves when the user can type. */
   attach(socket: WebSocket): Promise<void>;
   focus(): void;
-  /** What can be done with it, by names that `text` has. */
+  /** Toolbar actions, by their key in `text`. */
   deeds: Record<string, () => unknown>;
 }
 
-/** Keys that take the focus out of a guest, as at `novacron vm console`. */
+/** Whether a key press is Ctrl ], which leaves the guest as in `novacron vm console`. */
 export const leaves = (event: KeyboardEvent) => event.ctrlKey && event.key === "]";

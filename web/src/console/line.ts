@@ -1,4 +1,4 @@
-// Keeps a browser connected to a guest: with a ticket for each connection, and a new one when the guest has moved.
+// Keeps a WebSocket to a guest open. Reconnects with a new ticket, for example after a migration.
 import { Refusal, question } from "../api/call";
 import type { Ticket } from "../api/schema";
 import type { Guest } from "./guest";
@@ -6,25 +6,25 @@ import type { Guest } from "./guest";
 export type Port = "console" | "screen";
 export type State = "connecting" | "open" | "waiting" | "apart";
 
-/** Between two attempts: a VM that reboots is back within them. */
+/** Delays between attempts. Together they are long enough for a reboot. */
 const PAUSES_MS = [300, 1000, 2000, 4000, 8000, 15_000, 15_000, 15_000, 15_000, 15_000, 15_000, 15_000];
 /** How long a connection must last to count as a success. */
 const STEADY_MS = 10_000;
-/** Attempts at what said that it cannot be reached: a guest that has just moved can be a moment later. */
+/** Retries after the relay reports the guest as unreachable. A guest that has just migrated is reachable a moment later. */
 const REFUSED_MAX = 3;
 const UNREACHABLE = 1011;
-/** The only refusal of a ticket that passes by itself. */
+/** The only reason for refusing a ticket that is worth a retry. */
 const NOT_RUNNING = "NOT_RUNNING";
 
 interface End {
   why: string;
-  /** How many attempts it is worth. */
+  /** How many consecutive failures of this kind to retry. */
   worth: number;
   /** When the guest was reached, if it was. */
   openedAt?: number;
 }
 
-/** Connects again and again until it is hopeless, and tells of each state. */
+/** Connects and reconnects until the retries are used up. Reports each state to `tell`. */
 export async function keep(vm: string, to: Port, guest: Guest, tell: (state: State, why?: string) => void, signal: AbortSignal): Promise<void> {
   for (let failures = 0; ; failures++) {
     tell("connecting");

@@ -1,4 +1,4 @@
-// What a guest has written to its serial console, from its start on.
+// Reads a guest's serial console log incrementally.
 import { get } from "../api/call";
 import type { ConsoleLog } from "../api/schema";
 
@@ -10,7 +10,7 @@ export class Log {
 
   constructor(private vm: string, private signal: AbortSignal) {}
 
-  /** What was written since the last time, handed on in pieces: one reader after the other. */
+  /** Passes the output since the last read to `show`, in pieces. Concurrent reads are serialised. */
   read(show: (text: string) => void | Promise<void>): Promise<void> {
     const turn = this.last.then(() => this.rest(show));
     this.last = turn.catch(() => undefined);
@@ -20,7 +20,7 @@ export class Log {
   private async rest(show: (text: string) => void | Promise<void>): Promise<void> {
     for (;;) {
       const { text = "", nextOffset = "0" } = await get<ConsoleLog>(`${this.vm}:consoleLog?offset=${this.offset}&bytesMax=${BYTES_MAX}`, this.signal);
-      // A guest that starts again, or on another host, begins a new log.
+      // A guest that restarts, or moves to another host, may begin a new log.
       const begunAnew = Number(nextOffset) < Number(this.offset);
       this.offset = begunAnew ? "0" : nextOffset;
       if (text && !begunAnew) await show(text);

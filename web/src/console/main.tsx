@@ -1,4 +1,4 @@
-// A guest's console or screen. It is a page of its own, since terminals write styles into theirs, which others do not allow.
+// A guest's console or screen. It is a separate document because the terminal needs inline styles, which other pages forbid.
 import { render } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { begin } from "../api/session";
@@ -11,7 +11,7 @@ import { type Port, type State, keep } from "./line";
 
 const SIGNS: Record<State, string> = { connecting: "creating", open: "ready", waiting: "creating", apart: "revoked" };
 
-/** Whether the guest may take the focus: not from a dialog or a field of the page around it. */
+/** Whether the guest may take the focus: not from a dialog or a field of the parent page. */
 function mayFocus(): boolean {
   if (parent === window) return document.hasFocus();
   const around = parent.document;

@@ -1,4 +1,4 @@
-// What the pages use of noVNC, which brings no types.
+// Types for the parts of noVNC that the dashboard uses. The package has none.
 declare module "@novnc/novnc" {
   export default class RFB {
     constructor(target: HTMLElement, socket: WebSocket, options?: { shared?: boolean });

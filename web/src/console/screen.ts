@@ -7,12 +7,12 @@ const CONTROL = 0xffe3;
 export function open({ target, signal, leave }: Setting): Guest {
   let screen: RFB | undefined;
   let fits = true;
-  // Before the screen hears of the key.
+  // Runs in the capture phase, before noVNC gets the key.
   const look = (event: KeyboardEvent) => {
     if (!leaves(event)) return;
     event.preventDefault();
     event.stopPropagation();
-    // The guest has seen it go down.
+    // Release Ctrl, because the guest has seen it pressed.
     screen?.sendKey(CONTROL, "ControlLeft", false);
     screen?.blur();
     leave();

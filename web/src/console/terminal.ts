@@ -1,12 +1,12 @@
-// A serial console in a terminal. Nobody else can be attached meanwhile, but everybody can read what the guest writes.
+// A serial console in a terminal. Only one client can be attached at a time; the others can still read the log.
 import { FitAddon } from "@xterm/addon-fit";
 import { Terminal } from "@xterm/xterm";
 import { type Guest, type Setting, leaves } from "./guest";
 import { Log } from "./log";
 
-/** How often somebody who is not attached reads on. */
+/** Interval at which the log is polled while the terminal is not attached. */
 const EVERY_MS = 2000;
-/** Guests know nothing of the size of a terminal, and take it for one of this size. */
+/** The minimum size. A guest does not know the terminal's size and assumes this one. */
 const [COLUMNS, ROWS] = [80, 24];
 const PIECE_BYTES = 32 * 1024;
 
@@ -24,9 +24,9 @@ export function open({ target, vm, signal, leave }: Setting): Guest {
   terminal.loadAddon(fit);
   terminal.open(target);
   const log = new Log(vm, signal);
-  // Logs end lines as files do, and terminals want to be told to return to the first column.
+  // The log has bare newlines, but a terminal also needs a carriage return.
   const show = (text: string) => new Promise<void>((drawn) => terminal.write(text.replace(/\r?\n/g, "\r\n"), drawn));
-  /** The socket through which is typed. What the log has in it asks for answers that nobody waits for any more. */
+  /** The socket for input. Unset while the log is replayed, so that the terminal does not reply to old queries in it. */
   let line: WebSocket | undefined;
 
   const send = (typed: Uint8Array<ArrayBuffer>) => {
@@ -65,7 +65,7 @@ export function open({ target, vm, signal, leave }: Setting): Guest {
       let ready: () => void;
       const typeable = new Promise<void>((done) => (ready = done));
       const begin = () => {
-        // What came while the log was read may be in it.
+        // Output that arrived while the log was read may already be in the log.
         if (!written.includes(early)) terminal.write(early);
         if (socket.readyState === WebSocket.OPEN) line = socket;
         ready();
@@ -74,13 +74,13 @@ export function open({ target, vm, signal, leave }: Setting): Guest {
         if (line === socket) return terminal.write(new Uint8Array(data));
         early += decoder.decode(data, { stream: true });
         if (attached) return;
-        // The first message is empty: nothing is shown before the log, which has what was written until now.
+        // The first message is empty. Show the log first, which has all output so far.
         attached = true;
         void log.read((text) => ((written += text), show(text))).then(begin, begin);
       });
       socket.addEventListener("close", () => {
         if (line !== socket) return;
-        // All of it was shown as it came.
+        // Skip the part of the log that was already shown live.
         void log.read(() => undefined).catch(() => undefined);
         line = undefined;
       });

@@ -1,4 +1,4 @@
-// A value that parts of the page draw, and that tells them when it has changed.
+// Observable values. Components that use one are rerendered when it changes.
 import { useEffect, useState } from "preact/hooks";
 
 type Listener = () => void;
@@ -32,12 +32,12 @@ export class Cell<T> extends Source {
   }
 }
 
-/** Draws the component again whenever one of the sources has changed. */
+/** Rerenders the component whenever one of the sources changes. */
 export function useSources(...sources: Source[]): void {
   const [, redraw] = useState({});
   useEffect(() => {
     const ends = sources.map((source) => source.listen(() => redraw({})));
-    // What changed between drawing and listening.
+    // Catch changes between rendering and subscribing.
     redraw({});
     return () => ends.forEach((end) => end());
   }, sources);

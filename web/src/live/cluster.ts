@@ -1,4 +1,4 @@
-// What the pages know of the cluster: listed once, then kept up to date by events.
+// The dashboard's cache of the cluster's objects: listed once, then updated by events.
 import { useEffect } from "preact/hooks";
 import { get, seen } from "../api/call";
 import { session } from "../api/session";
@@ -17,12 +17,12 @@ export const hosts = new Rows<Host>(hostId);
 export const operations = new Rows<Operation>((operation) => operation.id ?? "");
 export const alerts = new Rows<Alert>(alertId);
 
-/** Beyond this many VMs the table asks the cluster for those that pass its filter. */
+/** With more VMs than this, the table filters on the server. */
 export const VMS_MAX = 20_000;
 const PAGE = 1000;
-/** Ended operations that the page remembers, for the foot and for a quick look back. */
+/** Ended operations to keep, for the footer and the recent history. */
 const ENDED_MAX = 1000;
-/** Before the lists are read again, if that failed. */
+/** Delay before a failed listing is retried. */
 const LIST_AGAIN_MS = 2000;
 
 let named: { of: Host[]; byName: Map<string, Host> } = { of: [], byName: new Map() };
@@ -32,7 +32,7 @@ export function hostNamed(name = ""): Host | undefined {
   return named.byName.get(name);
 }
 
-/** How often something of a kind has changed, for pages that then ask again. */
+/** A change counter for each kind of object. Pages refetch when it changes. */
 const changes = new Map<string, Cell<number>>();
 export function changesOf(kind: string): Cell<number> {
   const known = changes.get(kind) ?? new Cell(0);
@@ -45,7 +45,7 @@ export function start(): void {
   void follow();
   let before = trust.get();
   trust.listen(() => {
-    // Pages have what one node knew, or what was there before.
+    // Refetch after an outage: pages have stale data.
     if (trust.get() === "current" && before !== "waiting") tellAll();
     before = trust.get();
   });
@@ -56,19 +56,19 @@ async function follow(): Promise<void> {
   await watch(take, listAll);
 }
 
-/** Has pages ask again for everything. */
+/** Makes all pages refetch their data. */
 function tellAll(): void {
   for (const kind of changes.values()) kind.set(kind.get() + 1);
 }
 
 type Page<T> = { revision?: string; nextPageToken?: string } & Record<string, T[] | string | undefined>;
 
-/** Reads whole lists. Watching goes on from the oldest of them, and rows that are newer stay. */
+/** Reads all lists. The watch resumes from the oldest list's revision, and newer rows are kept. */
 async function listAll(): Promise<void> {
   const whole = !session.get()?.project;
   const open = "page.filter=done!%3Dtrue";
   const recent = "page.orderBy=created_at%20desc";
-  // What ran before a break may have ended since.
+  // Operations that ran before an interruption may have ended since.
   operations.keep(({ done }) => Boolean(done));
   if (whole) void get<Currency>("/v1/currency").then(({ code }) => priceIn(code), () => undefined);
   const revisions = await Promise.all([
@@ -81,7 +81,7 @@ async function listAll(): Promise<void> {
   ]);
   const known = revisions.filter((revision): revision is string => Boolean(revision));
   if (known.length) seen.revision = known.reduce((a, b) => (older(b, a) ? b : a));
-  // What pages asked before this revision may have changed since, and no event will tell.
+  // Data fetched before this revision may have changed without an event, so refetch it.
   tellAll();
 }
 
@@ -98,7 +98,7 @@ async function list<T extends { etag?: string }>(rows: Rows<T>, path: string, na
     first ??= page.revision;
     token = page.nextPageToken ?? "";
   } while (token && listed.size < most);
-  // After a break, what is no longer listed is gone. The lists of operations complete each other.
+  // Drop rows that are no longer listed. Filtered lists, such as those of operations, only add rows.
   if (!query) rows.keep((row) => listed.has(row) || older(first, row.etag));
   rows.finish(Boolean(token));
   return first;
@@ -107,7 +107,7 @@ async function list<T extends { etag?: string }>(rows: Rows<T>, path: string, na
 function take(event: Event): void {
   for (const change of event.changes ?? []) {
     store(change);
-    // What a migration leaves behind is gone when its operation ends.
+    // A migration's leftovers are freed when its operation ends.
     outdated ||= change.kind === "vm" || change.kind === "volume" || Boolean(change.operation?.done);
     const kind = changesOf(change.kind ?? "");
     kind.set(kind.get() + 1);
@@ -125,7 +125,7 @@ function store(change: Change): void {
   else if (change.deleted && change.kind === "alert") alerts.remove(id);
 }
 
-/** The phase of a VM follows from its host, and only the host is told: then its VMs are listed again. */
+/** A VM's phase depends on its host's status, but only the host gets an event. So list its VMs again. */
 function storeHost(host: Host): void {
   const before = hosts.get(host.id ?? "")?.status;
   hosts.put([host]);
@@ -134,13 +134,13 @@ function storeHost(host: Host): void {
   void list(vms, "/v1/projects/-/vms", "vms", `page.filter=${filter}`, VMS_MAX).catch(() => undefined);
 }
 
-/** Whether hosts may be fuller or emptier than when they were listed. No event tells, as it follows from VMs and volumes. */
+/** Whether hosts' allocations may have changed since the last listing. They follow from VMs and volumes, without host events. */
 let outdated = false;
 const FULL_MS = 5000;
-/** Each page asks for 20 hosts a second at most, however many there are. */
+/** Limits each tab to fetching 20 hosts a second on average. */
 const HOST_MS = 50;
 
-/** The hosts, for pages that show how full they are. */
+/** Returns the hosts, and keeps their allocations current by polling. */
 export function useFullHosts(): Host[] {
   const all = useRows(hosts);
   const pause = Math.max(FULL_MS, all.length * HOST_MS);
@@ -157,7 +157,7 @@ async function weighHosts(): Promise<void> {
   outdated = false;
   const now = new Rows(hostId);
   await list(now, "/v1/hosts", "hosts").catch(() => (outdated = true));
-  // A host that has changed itself is left to its event, from which more follows.
+  // Skip a host with a new etag: its event must see the old status to refresh the host's VMs.
   hosts.put(now.list().filter((host) => host.etag === hosts.get(hostId(host))?.etag));
 }
 

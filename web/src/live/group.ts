@@ -1,4 +1,4 @@
-// Rows that have something in common.
+// Groups rows by a key.
 export function groupBy<T>(rows: T[], by: (row: T) => string): Map<string, T[]> {
   const groups = new Map<string, T[]>();
   for (const row of rows) {

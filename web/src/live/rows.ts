@@ -1,14 +1,14 @@
 // A table of objects by id, kept up to date by events.
 import { Source, useSources } from "./cell";
 
-/** Tables of thousands are sorted anew when they change, so they are drawn a few times a second at most. */
+/** Shortest interval between notifications, because each one re-sorts tables with thousands of rows. */
 const CALM_MS = 250;
 
 interface Row {
   etag?: string;
 }
 
-/** Whether one revision is older than another. They are too large for numbers, so they stay text. */
+/** Whether one revision is older than another. Revisions are strings, because they are too large for numbers. */
 export function older(a = "0", b = "0"): boolean {
   return a.length === b.length ? a < b : a.length < b.length;
 }
@@ -16,9 +16,9 @@ export function older(a = "0", b = "0"): boolean {
 export class Rows<T extends Row> extends Source {
   private byId = new Map<string, T>();
   private listed: T[] | undefined;
-  /** Whether everything was read once, so that an empty table means that there is nothing. */
+  /** Whether the first listing has finished, so that an empty table means that there are no objects. */
   complete = false;
-  /** Whether there are more than the page keeps. */
+  /** Whether the cluster has more rows than are kept here. */
   cut = false;
 
   private timer: ReturnType<typeof setTimeout> | undefined;
@@ -36,12 +36,12 @@ export class Rows<T extends Row> extends Source {
     return this.byId.size;
   }
 
-  /** The same array until something changes, so that sorted views of it can be kept. */
+  /** Returns the same array until something changes, so that sorted views can be memoised. */
   list(): T[] {
     return (this.listed ??= [...this.byId.values()]);
   }
 
-  /** Events may repeat what a list has told already: the newer one stays. */
+  /** Stores rows. Events and lists may overlap, so the newer version wins. */
   put(rows: T[]): void {
     for (const row of rows) {
       const id = this.id(row);

@@ -1,23 +1,23 @@
-// Reads events as they happen, and goes on from the last one when the connection is gone.
+// Watches events, and resumes from the last revision after a lost connection.
 import { Refusal, renewal, seen, stream } from "../api/call";
 import type { Event, WatchResponse } from "../api/schema";
 import { askNow, hear } from "./known";
 
-/** The cluster sends a bookmark every five seconds, so after this time the node is gone. */
+/** The cluster sends a bookmark every 5 s, so after this silence the node counts as unreachable. */
 const SILENCE_MS = 12_000;
-/** How long a hidden tab goes on watching. */
+/** How long a hidden tab keeps watching. */
 const HIDDEN_MS = 60_000;
 
-/** Watches for as long as the page is open. `relist` is called when events were missed for good. */
+/** Watches for as long as the page is open. Calls `relist` when missed events are no longer available. */
 export async function watch(onEvent: (event: Event) => void, relist: () => Promise<void>): Promise<void> {
   for (let failures = 0; ; ) {
     if (document.hidden) {
       await shown();
-      // Nothing was asked meanwhile, so that nothing is missing yet.
+      // The watch was off on purpose, so do not count that time as silence.
       hear();
     }
     const error = await follow((event) => {
-      // Only what was heard is a success: a node that hangs lets an attempt last long, too.
+      // Only a message resets the backoff: a connection to a hung node can last long too.
       failures = 0;
       if (event) onEvent(event);
     }).catch((reason: unknown) => reason);
@@ -30,7 +30,7 @@ export async function watch(onEvent: (event: Event) => void, relist: () => Promi
   }
 }
 
-/** Tells each message: an event, or nothing but that the node is there. */
+/** Calls `tell` for each message, without an event for a bookmark. */
 async function follow(tell: (event?: Event) => void): Promise<void> {
   const end = new AbortController();
   let silence = setTimeout(() => end.abort(), SILENCE_MS);

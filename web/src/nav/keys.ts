@@ -16,7 +16,7 @@ export function listenForKeys(palette: () => preact.VNode, help: () => preact.VN
       if (free) openDialog(palette());
       return;
     }
-    // A guest gets the focus as soon as it is connected; what is typed before is meant for it too.
+    // Ignore shortcuts on a page with a console: keys typed before it connects are meant for the guest too.
     const typing = (event.target as Element).matches?.("input:not([type=checkbox]), textarea, select") || document.querySelector("iframe.guest");
     if (!free || typing || event.ctrlKey || event.metaKey || event.altKey) return;
     if (Date.now() - going < WAIT_MS) {

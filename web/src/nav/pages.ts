@@ -1,19 +1,19 @@
-// The pages by address, and the places that the navigation lists.
+// Matches paths to pages, and lists the navigation's entries.
 import type { ComponentType } from "preact";
 import { session } from "../api/session";
 
 export interface PageProps {
-  /** The names in the address, in order. */
+  /** The values of the path's `*` segments, in order. */
   names: string[];
 }
 
 export interface Page {
-  /** An address in which each `*` is a name. */
+  /** A path pattern in which each `*` matches one segment. */
   path: string;
   page: ComponentType<PageProps>;
 }
 
-/** What the navigation lists: its name is in `text.pages`, and `g` with its key goes there. */
+/** A navigation entry. Its label is in `text.pages`, and `g` followed by its key opens it. */
 export interface Spot {
   id: string;
   path: string;
@@ -47,10 +47,10 @@ export const SPOTS: Spot[][] = [
   ],
 ];
 
-/** The places that the credential may see. */
+/** The navigation entries that the credential may see. */
 export const spots = () => SPOTS.map((group) => group.filter(({ whole }) => !whole || !session.get()?.project)).filter((group) => group.length);
 
-/** The page at an address, with the names in it. */
+/** Finds the page for a path, and the values of its `*` segments. */
 export function find(pages: Page[], path: string): { page: Page; names: string[] } | undefined {
   const parts = path.split("/");
   for (const page of pages) {

@@ -1,4 +1,4 @@
-// Ctrl K: goes to any page, VM, host, image or project by a part of its name.
+// The Ctrl K palette: opens any page, VM or host by a part of its name.
 import { useMemo, useState } from "preact/hooks";
 import { session } from "../api/session";
 import { hosts, vms } from "../live/cluster";
@@ -26,7 +26,7 @@ function targets(): Hit[] {
   return [...pages, ...deeds, ...machines, ...guests];
 }
 
-/** Names that begin with what was typed come first. */
+/** Finds names that contain the input. Prefix matches come first. */
 function search(all: Hit[], typed: string): Hit[] {
   const part = typed.trim().toLowerCase();
   const first: Hit[] = [];

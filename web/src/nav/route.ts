@@ -1,4 +1,4 @@
-// The address bar: which page is open, and what it shows.
+// Routing: the URL's path selects the page, and its query holds the page's state.
 import { Cell, useCell } from "../live/cell";
 
 export interface Place {
@@ -14,7 +14,7 @@ const scrolled = new Map<string, number>();
 const key = () => (history.state as { key?: string } | null)?.key ?? "";
 const scroller = () => document.querySelector("main");
 
-/** Makes a path of names that people chose: each may contain anything. */
+/** A template tag that builds a path and URL-encodes each value. */
 export function to(strings: TemplateStringsArray, ...names: (string | undefined)[]): string {
   return strings.reduce((path, part, index) => path + encodeURIComponent(names[index - 1] ?? "") + part);
 }
@@ -27,7 +27,7 @@ export function go(address: string): void {
   if (place.get().path !== before) settle(0);
 }
 
-/** Shows the page from its top or from where it was left, and tells screen readers its heading. */
+/** Restores the scroll position, and focuses the heading for screen readers. */
 function settle(top: number): void {
   requestAnimationFrame(() =>
     requestAnimationFrame(() => {
@@ -37,7 +37,7 @@ function settle(top: number): void {
   );
 }
 
-/** Changes what the page shows without a new step back; an empty value leaves the address. */
+/** Sets query parameters without adding a history entry. An empty value removes the parameter. */
 export function setQuery(values: Record<string, string>): void {
   const query = new URLSearchParams(location.search);
   for (const [name, value] of Object.entries(values)) value ? query.set(name, value) : query.delete(name);
@@ -50,7 +50,7 @@ export function useQuery(name: string): string {
   return useCell(place).query.get(name) ?? "";
 }
 
-/** Plain links work as everywhere, and open without loading the pages anew. */
+/** Handles clicks on internal links and history navigation without reloading the document. */
 export function followLinks(): void {
   document.addEventListener("click", (event) => {
     const anchor = (event.target as Element).closest?.("a");

@@ -1,4 +1,4 @@
-// All pages by address. The first that matches is shown. Those that are not opened every day are loaded when they are.
+// All pages by path. The first match is shown. Rarely used pages are loaded on demand.
 import type { Page } from "../nav/pages";
 import { HostPage } from "./hosts/one";
 import { Hosts } from "./hosts/page";

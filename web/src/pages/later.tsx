@@ -1,4 +1,4 @@
-// A page that is loaded when it is opened.
+// Loads pages on demand.
 import { Cell, useCell } from "../live/cell";
 import type { PageProps } from "../nav/pages";
 import { text } from "../text";
@@ -19,7 +19,7 @@ function load(): void {
   );
 }
 
-/** After an upgrade of the cluster, what is loaded now may not fit an open page: people then begin anew. */
+/** Offers a reload. Loading may fail after an upgrade, when the open page's bundle no longer exists. */
 const Failed = () => (
   <Heading
     title={text.later.failed}

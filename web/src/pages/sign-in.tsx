@@ -1,5 +1,4 @@
-// Signs people in, at an identity provider or with a credential: as a page at first, and over the page when the session ended
-// under it.
+// Sign-in through an identity provider or with a credential: a page at first, and a dialog when a session has ended.
 import { useEffect, useState } from "preact/hooks";
 import { Refusal } from "../api/call";
 import { issuers, leaveFor, lookAgain, signIn, spent, turnedAway } from "../api/session";
@@ -9,7 +8,7 @@ import { problem } from "../ui/problem";
 import { Dialog } from "../ui/dialog";
 import { Field } from "../ui/field";
 
-/** The identity providers; none until the cluster has answered, or if it does not. */
+/** The identity providers; empty while loading or after an error. */
 function useIssuers(): string[] {
   const [names, setNames] = useState<string[]>([]);
   useEffect(() => void issuers().then(setNames, () => undefined), []);
@@ -23,7 +22,7 @@ const Wrong = ({ error }: { error: unknown }) =>
     </p>
   );
 
-/** A button for each identity provider. Whoever has roles in several projects is asked for one of them. */
+/** A button for each identity provider. A user with roles in several projects must also choose a project. */
 function Providers({ names }: { names: string[] }) {
   const refused = useCell(turnedAway);
   const [project, setProject] = useState("");
@@ -71,7 +70,7 @@ function Form() {
   );
 }
 
-/** Takes what people have at hand: the credential, a one-time code, a header, or a whole access file. */
+/** Extracts the secret from a credential, a one-time code, an authorization header or an access file. */
 function secret(typed: string): string {
   const file = /"bearer"\s*:\s*"([^"]+)"/.exec(typed)?.[1];
   return file ?? typed.trim().replace(/^(authorization:\s*)?bearer\s+/i, "");
@@ -87,7 +86,7 @@ export const SignIn = () => (
   </main>
 );
 
-/** An identity provider's page would take the place of this one, and of what was typed here: it opens beside it. */
+/** The dialog after a session has ended. An identity provider opens in a new tab, so that this page keeps its input. */
 export function SignInAgain() {
   const names = useIssuers();
   useEffect(() => {

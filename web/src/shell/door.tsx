@@ -1,4 +1,4 @@
-// Lets in whoever has signed in, and asks again over the page when the session ends.
+// Shows the sign-in page without a session, and the sign-in dialog when a session ends.
 import type { ComponentChildren } from "preact";
 import { ended, session } from "../api/session";
 import { useCell } from "../live/cell";

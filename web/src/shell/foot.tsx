@@ -1,4 +1,4 @@
-// The foot of every page: whether what it shows is live, and what the cluster is doing.
+// The footer: connection status, current operations and notices.
 import { useState } from "preact/hooks";
 import { useCell, useSources } from "../live/cell";
 import { operations } from "../live/cluster";
@@ -56,7 +56,7 @@ function Connection() {
   );
 }
 
-/** Whoever opened the page at a node itself can go on at another. A proxy or a balancer does that by itself. */
+/** Links to the other nodes if the page was opened directly on a node. A proxy or load balancer fails over by itself. */
 function Others() {
   const nodes = cluster.get()?.nodes ?? [];
   if (!nodes.some(({ apiAddress }) => apiAddress === location.host)) return null;

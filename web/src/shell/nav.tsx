@@ -1,4 +1,4 @@
-// The navigation: where one is, where one can go, and how many alerts wait for somebody.
+// The navigation, with the number of problems and the signed-in user.
 import { useEffect, useState } from "preact/hooks";
 import { session, signOut } from "../api/session";
 import { useCell } from "../live/cell";
@@ -51,7 +51,7 @@ export function Nav() {
 
 const ClusterName = () => <span>{useCell(cluster)?.name ?? "NovaCron"}</span>;
 
-/** How many things need attention: the overview names the same. */
+/** A badge with the number of problems on the overview. */
 function Wanting() {
   const count = useFound().problems.length;
   useEffect(() => wanting.set(count), [count]);

@@ -1,4 +1,4 @@
-// What was just asked for or refused, said once at the foot, also to screen readers.
+// A short-lived message in the footer about the last action. Screen readers announce it.
 import { Cell } from "../live/cell";
 import { text } from "../text";
 
@@ -6,14 +6,14 @@ const SHOWN_MS = 12_000;
 
 export interface Notice {
   what: string;
-  /** The operation that carries it out. */
+  /** The id of the action's operation. */
   operation?: string;
 }
 
 export const notice = new Cell<Notice | undefined>(undefined);
 let timer: ReturnType<typeof setTimeout> | undefined;
 
-/** Without words, it is a failure that no node has explained: none has answered. */
+/** Shows a notice. An empty message means that no node responded. */
 export function say(what: string, operation?: string): void {
   notice.set({ what: what || text.foot.unanswered, operation });
   clearTimeout(timer);

@@ -4,7 +4,7 @@ import type { State } from "../console/line";
 export const console = {
   title: { console: "Console", screen: "Screen" },
   states: { connecting: "Connecting…", open: "Connected", waiting: "Reconnecting…", apart: "Not connected" } as Record<State, string>,
-  /** What a console still shows when nobody can type there. */
+  /** The hint for a console that is not attached, but still shows output. */
   reads: "You see what the guest writes.",
   again: "Connect",
   leave: "Ctrl ] leaves it",

@@ -1,4 +1,4 @@
-// Texts of what people do: verbs, effects, and what is asked before.
+// Texts of actions: verbs, effects and confirmations.
 import { n, vms } from "./count";
 import type { Deed } from "../act/vm";
 

@@ -1,4 +1,4 @@
-// Texts of the overview, and of what can be wrong.
+// Texts of the overview and its problems.
 import { listed, n, vms } from "./count";
 
 const some = (names: string[]) => (names.length > 3 ? `${names.slice(0, 3).join(", ")} and ${names.length - 3} more` : names.join(", "));

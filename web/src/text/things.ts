@@ -1,4 +1,4 @@
-// Texts of VMs, and of what happens to them.
+// Texts of VMs and events.
 import { n } from "./count";
 
 type Options = [value: string, label: string][];

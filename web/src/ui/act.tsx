@@ -1,4 +1,4 @@
-// Asks before something is done: what will happen, the fields that it needs, and the command that does the same.
+// The dialog that confirms an action. It shows the effect, the fields and the equivalent CLI command.
 import { type ComponentChildren, isValidElement } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { text } from "../text";
@@ -14,19 +14,19 @@ import { fieldError, problem } from "./problem";
 interface Props {
   title: string;
   verb: string;
-  /** What closes it and does nothing, where "Cancel" would be taken for what is done. */
+  /** The label of the dismiss button, if "Cancel" could be mistaken for the action. */
   dismiss?: string;
-  /** Whether it destroys something. */
+  /** Whether the action is destructive. */
   danger?: boolean;
-  /** What has to be typed before, such as the name of what is deleted. */
+  /** Text that the user must type to confirm, such as the name of the object to delete. */
   confirm?: string;
   fields?: FieldSpec[];
   /** Further fields, in groups that can be opened. */
   groups?: Group[];
   command?: (values: Values) => string;
   /**
-   * Does it, with all values and with those that were typed. A dialog that it returns is shown next, such as one with a
-   * secret. Without it, the dialog says why it cannot be done.
+   * Performs the action, given all values and the edited ones. If it returns a dialog, such as one with a secret, that is
+   * shown next. Without `run`, the dialog only explains why the action is not possible.
    */
   run?: (values: Values, typed: Values) => Promise<unknown>;
   children?: ComponentChildren;
@@ -53,7 +53,7 @@ export function Act({ title, verb, dismiss = text.form.cancel, danger, confirm, 
     try {
       const next = await run?.(values, typed);
       forget();
-      // Whoever has closed it may have opened another one since.
+      // The user may have closed this dialog and opened another one meanwhile.
       if (!open.current) return;
       isValidElement(next) ? openDialog(next) : closeDialog();
     } catch (reason) {
@@ -61,7 +61,7 @@ export function Act({ title, verb, dismiss = text.form.cancel, danger, confirm, 
       setBusy(false);
     }
   };
-  // What was asked for is the usual next step; what destroys something needs a step more.
+  // Focus the submit button, unless the action is destructive or needs input.
   const direct = !danger && !confirm && fields.every(({ kind }) => kind === "check");
   const paths = fields.map(({ name, path }) => path ?? name);
   const input = (field: FieldSpec) => (

@@ -5,11 +5,11 @@ import { Cell } from "../live/cell";
 import { changesOf } from "../live/cluster";
 
 interface When {
-  /** Kinds of objects whose changes change the answer. */
+  /** Kinds of objects whose changes trigger a refetch. */
   kinds?: string[];
-  /** How long it waits between two questions at least, in milliseconds. */
+  /** Shortest interval between refetches, ms. */
   calm?: number;
-  /** For what no event tells: how often to ask while somebody looks, in milliseconds. */
+  /** Polling interval while the tab is visible, ms. For data without events. */
   every?: number;
   /** Whether the caller shows an error itself when there is no value. */
   tells?: boolean;
@@ -21,18 +21,18 @@ export interface Answer<T> {
   again: () => void;
 }
 
-/** Several changes at once are one reason to ask, and many in a row are one a second, unless a page is content with less. */
+/** Debounce: a burst of changes causes one refetch, and by default there is at most one a second. */
 const SOON_MS = 150;
 const CALM_MS = 1000;
 const FAILED_MS = 5000;
 
 interface Failure {
-  /** When the value was read that the page still shows; absent if it shows none. */
+  /** When the displayed value was fetched; absent if there is none. */
   at?: number;
   error: unknown;
 }
 
-/** What the open page could not read, by path. Its heading says so. */
+/** The open page's failed requests, by path. The heading shows a warning for them. */
 export const failures = new Cell<ReadonlyMap<string, Failure>>(new Map());
 
 function note(path: string, failure?: Failure): void {
@@ -43,7 +43,7 @@ function note(path: string, failure?: Failure): void {
   failures.set(next);
 }
 
-/** Whether the cluster refuses for good. What it told before is not so any more, such as an object that was deleted. */
+/** Whether an error is permanent. The previous value is then dropped, for example after the object was deleted. */
 const isFinal = (error: unknown) => error instanceof Refusal && error.status >= 400 && error.status < 500 && error.status !== 429;
 
 interface State<T> {
@@ -78,7 +78,7 @@ export function useAsked<T>(path: string | undefined, { kinds = [], calm = CALM_
 
   const { error, at } = state.path === path ? state : {};
   useEffect(() => {
-    // What the credential may not see is left out of pages on purpose.
+    // Pages deliberately omit data that the credential may not see.
     const denied = error instanceof Refusal && error.status === 403;
     if (!path || error === undefined || denied || (tells && at === undefined)) return;
     note(path, { at, error });

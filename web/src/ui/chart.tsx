@@ -1,4 +1,4 @@
-// A line over time. Periods in which nothing was measured are gaps.
+// A line chart over time, with gaps where there are no samples.
 import type { Sample } from "../api/schema";
 import { text } from "../text";
 
@@ -11,7 +11,7 @@ interface Props {
   from: number;
   until: number;
   step: number;
-  /** The most that there can be; else the highest value. */
+  /** The upper limit of the scale; by default the highest value. */
   top?: number;
 }
 
@@ -32,7 +32,7 @@ export function Chart({ label, samples, value, format, from, until, step, top }:
     else lines.push([point]);
   }
   const path = (line: typeof points) => line.map((point, index) => `${index ? "L" : "M"}${point.x.toFixed(1)} ${point.y.toFixed(1)}`).join("") + (line.length === 1 ? "h0" : "");
-  // What was measured long before the end of the period is not what it is now.
+  // Do not show an old sample as the current value.
   const current = points.length > 0 && until - (points.at(-1)?.at ?? 0) <= 3 * step;
   const last = current ? values.at(-1) : undefined;
   return (

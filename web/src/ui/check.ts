@@ -1,14 +1,14 @@
-// What is wrong with typed values before the cluster is asked: text where a number belongs.
+// Client-side format checks for form fields.
 import { text } from "../text";
 import type { Values } from "./draft";
 import type { FieldSpec } from "./field";
 import { toMs } from "./time";
 import { toMib } from "./units";
 
-/** A public key of OpenSSH, with options before it or not. */
+/** An OpenSSH public key, optionally preceded by options. */
 const KEY = /(^|\s)(ssh-|ecdsa-|sk-)[\w.@-]+ [\w+/]{16,}={0,3}(\s|$)/;
 
-/** What is wrong with a value; nothing when it is left empty, which the form's own rules look at. */
+/** Returns the error message for a value. Empty values pass, because `required` covers them. */
 export function wrong({ kind }: FieldSpec, value = ""): string | undefined {
   if (!value.trim()) return undefined;
   if ((kind === "number" || kind === "price") && !Number.isFinite(Number(value))) return text.form.noNumber;

@@ -3,10 +3,10 @@ import { useState } from "preact/hooks";
 import { session } from "../api/session";
 import { text } from "../text";
 
-/** `null` is an empty value, which takes something away. */
+/** `null` is written as an empty argument, which clears a value. */
 type Option = string | number | boolean | string[] | null | undefined;
 
-/** Quotes what a shell would read as more than a word. What is not typed yet is a place to fill. */
+/** Quotes a value for the shell. An empty value becomes the placeholder `NAME`. */
 const word = (value = "") => (!value ? "NAME" : /^[\w@%+=:,./-]+$/.test(value) ? value : `'${value.replaceAll("'", `'\\''`)}'`);
 
 /** Writes a command; options that are empty, false or absent are left out. */
@@ -21,10 +21,13 @@ export function novacron(verb: string, names: (string | undefined)[] = [], optio
   return parts.join(" ");
 }
 
-/** The project as an option of commands that take `default` by themselves: those for VMs, disks and locks. Without it, others are about the whole cluster. */
+/**
+ * The `--project` value for VM, disk and lock commands, which assume `default`. Other commands without the option apply to
+ * the whole cluster.
+ */
 export const inProject = (project?: string) => (project === "default" ? undefined : project);
 
-/** A list that has one project only unless asked for all. The credential of a project has no other. */
+/** Adds `-A` to a list command, unless the credential is limited to one project. */
 export const everywhere = (list: string) => (session.get()?.project ? list : `${list} -A`);
 
 /** A command, or with `plain` another line to be copied. */

@@ -1,4 +1,4 @@
-// One dialog at a time, over the page. The focus stays in it, and returns to what opened it.
+// Modal dialogs, one at a time. The focus stays inside, and returns to the opener afterwards.
 import type { ComponentChildren } from "preact";
 import { useId, useLayoutEffect, useRef } from "preact/hooks";
 import { Cell, useCell } from "../live/cell";
@@ -13,7 +13,7 @@ export const Dialogs = () => <>{useCell(shown)}</>;
 interface Props {
   title: string;
   large?: boolean;
-  /** What closing does; a dialog that has to be answered has none. */
+  /** Called on dismissal. Without it, the dialog cannot be dismissed. */
   onClose?: () => void;
   children: ComponentChildren;
 }
@@ -22,7 +22,7 @@ export function Dialog({ title, large, onClose, children }: Props) {
   const dialog = useRef<HTMLDialogElement>(null);
   const heading = useId();
   const gone = useRef(false);
-  // Before the next key is pressed: it belongs to the dialog.
+  // A layout effect, so that the next key press already goes to the dialog.
   useLayoutEffect(() => {
     const opener = document.activeElement as HTMLElement | null;
     const table = opener?.closest("table");
@@ -31,19 +31,19 @@ export function Dialog({ title, large, onClose, children }: Props) {
     own?.showModal();
     return () => {
       gone.current = true;
-      // While it is open, everything else is inert and takes no focus.
+      // Close first: while the dialog is open, the rest of the page is inert and cannot take the focus.
       own?.close();
       const now = table && spot ? controlAt(table, spot) : opener;
       if (now?.isConnected) now.focus();
     };
   }, []);
   const cancel = (event: Event) => {
-    // Whoever dismisses the file picker of a field in it does not close the form.
+    // Dismissing a field's file picker must not close the dialog.
     if (event.target !== event.currentTarget) return;
     event.preventDefault();
     onClose?.();
   };
-  // When Esc is pressed again and again, browsers close it without asking.
+  // Browsers force a dialog to close when Esc is pressed repeatedly.
   const closed = () => !gone.current && (onClose ? onClose() : dialog.current?.showModal());
   return (
     <dialog ref={dialog} class={large ? "large" : ""} aria-labelledby={heading} onCancel={cancel} onClose={closed}>

@@ -1,11 +1,11 @@
-// What was typed into a form, kept until it is accepted or cancelled: a lost session or a reload takes nothing away.
+// Keeps a form's input until it is submitted or cancelled, so that it survives a lost session or a reload.
 import { useState } from "preact/hooks";
 import type { FieldSpec } from "./field";
 
 export type Values = Record<string, string>;
 
 interface Draft {
-  /** What the person has changed, and nothing else: others may change the rest meanwhile. */
+  /** Only the edited fields, because other users may change the rest meanwhile. */
   typed: Values;
   set: (field: Pick<FieldSpec, "name" | "kind" | "value">, value: string) => void;
   forget: () => void;
@@ -13,11 +13,11 @@ interface Draft {
 
 const stored = (key: string): Values => JSON.parse(sessionStorage.getItem(key) ?? "{}") as Values;
 
-/** What is in the fields: what was typed, or else what they begin with. */
+/** The current values of all fields: the edited value, or else the initial one. */
 export const filled = (fields: FieldSpec[], typed: Values): Values => ({ ...Object.fromEntries(fields.map(({ name, value = "" }) => [name, value])), ...typed });
 
 export function useDraft(form: string): Draft {
-  // Forms of different objects may have the same title, but not at the same address.
+  // Forms of different objects may have the same title, so the key includes the URL.
   const [key] = useState(() => `draft:${location.pathname}${location.search} ${form}`);
   const [typed, setTyped] = useState(() => stored(key));
   const set: Draft["set"] = ({ name, kind, value: first = "" }, value) => {

@@ -1,4 +1,4 @@
-// What an object is, as pairs of a name and a value. Pairs without a value are left out.
+// An object's properties as name and value pairs. Pairs without a value are omitted.
 import type { ComponentChildren } from "preact";
 
 export function Facts({ of }: { of: [name: string, value: ComponentChildren][] }) {

@@ -1,4 +1,4 @@
-// A labelled field of a form, with a hint and with what the cluster found wrong with it.
+// A labelled form field, with a hint and a validation error.
 import { useId } from "preact/hooks";
 import { text } from "../text";
 import { saidOfField } from "./said";
@@ -9,11 +9,11 @@ export interface FieldSpec {
   hint?: string;
   kind?: "text" | "number" | "price" | "duration" | "size" | "select" | "check" | "area" | "keys" | "secret" | "file";
   options?: [value: string, label: string][];
-  /** The value at first. */
+  /** The initial value. */
   value?: string;
   placeholder?: string;
   required?: boolean;
-  /** The field's name in the API, where errors name another one. */
+  /** The field's path in API errors, if it differs from `name`. */
   path?: string;
 }
 

@@ -1,4 +1,4 @@
-// The field that filters a table. The filter stands in the address, so that it can be sent to a colleague.
+// A table's filter field. The filter is stored in the URL, so that it can be shared.
 import { setQuery, useQuery } from "../nav/route";
 import { text } from "../text";
 
@@ -23,7 +23,7 @@ interface Choice {
   label: preact.ComponentChildren;
 }
 
-/** Chosen values of a field, as buttons that put them into the filter. */
+/** Toggle buttons for the values of one filter field. */
 export function Choices({ name, choices, current, choose }: { name: string; choices: Choice[]; current: string; choose: (value: string) => void }) {
   return (
     <div class="choices" role="group" aria-label={name}>

@@ -1,4 +1,4 @@
-// Fields in groups. Those that few need are closed until one of their fields is used.
+// Groups of form fields. A titled group is collapsed unless one of its fields has been edited.
 import type { Values } from "./draft";
 import type { FieldSpec } from "./field";
 

@@ -1,19 +1,19 @@
-// The heading of a page, with its actions. It also names the tab, and says if the page is outdated.
+// A page's heading and actions. Also sets the tab's title, and warns if the data is outdated.
 import type { ComponentChildren } from "preact";
 import { useEffect } from "preact/hooks";
 import { Cell, useCell } from "../live/cell";
 import { cluster } from "../live/known";
 import { Deeds, Outdated } from "./outdated";
 
-/** How many things wait for somebody: a tab in the background shows it. */
+/** The number of problems, shown in the tab's title. */
 export const wanting = new Cell(0);
 
 interface Props {
   title: string;
-  /** Where the page belongs, as a way back. */
+  /** A link to the parent page. */
   within?: [name: string, address: string];
   actions?: ComponentChildren;
-  /** Whether the page itself says how old it is. */
+  /** Whether the page shows the age of its data itself. */
   dated?: boolean;
   children?: ComponentChildren;
 }

@@ -1,4 +1,4 @@
-// The name of a host. Only credentials for the whole cluster may see more of it.
+// A host's name. It links to the host only for cluster-wide credentials.
 import { session } from "../api/session";
 import { to } from "../nav/route";
 

@@ -1,4 +1,4 @@
-// Saves a form onto the object as it is now: others, or the cluster itself, may have changed it since the form was opened.
+// Saves a form despite concurrent changes: after an etag mismatch it reapplies the edits to the current object.
 import { Refusal } from "../api/call";
 import { text } from "../text";
 import { type Values, filled } from "./draft";
@@ -16,7 +16,7 @@ interface Props<T> {
 const said = ({ options, kind, value = "" }: FieldSpec, typed = value) =>
   kind === "check" ? (typed === "true" ? text.merge.on : text.merge.off) : (options?.find(([option]) => option === typed)?.[1] ?? (typed || text.merge.nothing));
 
-/** Returns what a dialog runs. It asks only about fields that both have changed, and saves them when it is run again. */
+/** Returns a dialog's `run` function. It fails if another change touched an edited field; running it again overwrites that. */
 export function merging<T>({ shown, read, fields, send }: Props<T>) {
   let base = shown;
   return async (_: Values, typed: Values): Promise<void> => {

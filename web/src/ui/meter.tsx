@@ -1,9 +1,9 @@
-// How full something is: a bar, with the numbers in words.
+// A usage bar with a label and its numbers.
 interface Props {
   label: string;
   part: number;
   whole: number;
-  /** What both numbers are called, as in `12 of 64 CPUs`. */
+  /** The numbers as text, such as `12 of 64 CPUs`. */
   words: string;
 }
 
@@ -18,7 +18,7 @@ export function Meter({ label, part, whole, words }: Props) {
   );
 }
 
-/** The bar alone; the words beside it say the same. A VM may use all that it has, so for it no bar is too full. */
+/** The bar alone, hidden from screen readers. `calm` turns off the warning colours, since a VM may use all that it has. */
 export const Bar = ({ share, calm }: { share: number; calm?: boolean }) => (
   <span class={`bar ${calm ? "" : share > 0.95 ? "full" : share > 0.8 ? "high" : ""}`} aria-hidden="true">
     <span style={{ width: `${Math.round(100 * Math.min(1, share))}%` }} />

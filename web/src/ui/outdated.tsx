@@ -1,4 +1,4 @@
-// Says how old a page is, as soon as it is not current, and keeps its buttons from promising what cannot be done.
+// Warns when a page's data is outdated, and disables its actions while changes are impossible.
 import type { ComponentChildren } from "preact";
 import { useSources } from "../live/cell";
 import { asOf, cluster, missing, trust } from "../live/known";
@@ -9,7 +9,7 @@ import { ago, clockTime, now } from "./time";
 
 const t = text.known;
 
-/** `As of 14:03, 40s ago`; empty if nobody knows. */
+/** `As of 14:03, 40s ago`; empty if unknown. */
 export const age = (at: number) => (at ? t.at(clockTime(at), ago(new Date(at).toISOString())) : "");
 
 /** Why nothing can be changed now. */
@@ -19,7 +19,7 @@ export function useObstacle(): string | undefined {
   return trust.get() === "frozen" ? t.frozen(missing(cluster.get()?.nodes).map(({ node }) => node.name)) : undefined;
 }
 
-/** What keeps the page from being current, and since when. */
+/** Why the page is outdated, and since when. */
 function reason(obstacle?: string): [why: string, at: number] | undefined {
   if (obstacle) return [trust.get() === "frozen" ? `${obstacle} ${t.guests}` : obstacle, asOf()];
   if (trust.get() === "deaf") return [t.deaf, asOf()];
@@ -41,12 +41,12 @@ export function Outdated() {
 
 interface Props {
   class?: string;
-  /** What they are about, where each row has the same ones. */
+  /** An accessible name for the buttons' subject, for tables in which every row has the same buttons. */
   label?: string;
   children: ComponentChildren;
 }
 
-/** Buttons that change something. While nothing can be changed they are off, and say why. */
+/** A group of action buttons. While changes are impossible they are disabled, with the reason as a tooltip. */
 export function Deeds({ class: style = "actions", label, children }: Props) {
   const obstacle = useObstacle();
   return (

@@ -1,9 +1,9 @@
-// Errors in words.
+// Formats errors for users.
 import { Refusal, undecided } from "../api/call";
 import { text } from "../text";
 import { said } from "./said";
 
-/** A refusal in words. It names the fields that the page does not show. */
+/** Formats an error. Omits validation errors for `shownFields`, which appear at their fields. */
 export function problem(error: unknown, shownFields: string[] = []): string {
   if (!(error instanceof Refusal)) return error instanceof Error ? error.message : String(error);
   if (error.status === 0) return undecided.get() ? text.form.undecided : text.form.unreachable;
@@ -18,7 +18,7 @@ export function fieldError(error: unknown, path: string): string | undefined {
   return Object.entries(error.fields).find(([field]) => matches(field, path))?.[1];
 }
 
-/** Why an object's page is empty: there is no such object, it could not be read, or it has not arrived. */
+/** The placeholder for an object's page: loading, not found, or an error. */
 export function absent(error: unknown, missing: string): string {
   if (error === undefined) return text.foot.connecting;
   return error instanceof Refusal && error.status === 404 ? missing : problem(error);

@@ -1,17 +1,17 @@
-// Keeps a click from acting on a row that has just taken the place of another one.
+// Blocks a click on a row that has just moved under the pointer.
 import { useLayoutEffect, useRef } from "preact/hooks";
 import { rowId } from "./spot";
 
-/** Nobody sees a row and clicks it faster. */
+/** A user cannot notice a row and click it faster than this. */
 const NOTICED_MS = 250;
 
 interface Place {
   id: string;
-  /** When another row was here, ms of the page's own clock. */
+  /** When this row replaced another one here, by `performance.now()`. */
   since: number;
 }
 
-/** Takes the ids of the rows in view, and what the user sees them by: what the user moves is no surprise. */
+/** Takes the visible rows' ids and a key for scroll position, order and filter. Moves that the user caused block no clicks. */
 export function useRowGuard(ids: string[], view: string) {
   const places = useRef<Place[]>([]);
   const before = useRef(view);
@@ -29,7 +29,7 @@ export function useRowGuard(ids: string[], view: string) {
     onClickCapture: (event: MouseEvent) => {
       const id = rowId(event.target);
       const place = places.current.find((place) => place.id === id);
-      // The keyboard acts on what has the focus, which stays with its row.
+      // The keyboard acts on the focused element, and the focus follows its row.
       const byKey = event.detail === 0;
       if (byKey || !place || (pressed.current === id && performance.now() - place.since > NOTICED_MS)) return;
       event.preventDefault();

@@ -1,10 +1,10 @@
-// What the cluster says, in the words of the pages.
+// Adapts the cluster's messages to the dashboard's terms.
 import { hostNamed, vms } from "../live/cluster";
 import { text } from "../text";
 import { count, mib } from "./units";
 
 const f = text.create.fields;
-/** Fields and options of the API and the CLI, as the forms call them. */
+/** Replacements of API fields and CLI options by the forms' labels. */
 const FIELDS: [what: RegExp, word: string][] = [
   [/ \(see --rent\)/g, ""],
   [/\bspec\.rent\b/g, `“${f.price}”`],
@@ -15,7 +15,7 @@ const FIELDS: [what: RegExp, word: string][] = [
 
 const isName = (word: string) => hostNamed(word) !== undefined || vms.list().some(({ name }) => name === word);
 
-/** Begins with a capital letter, unless that is a name or something that was typed. */
+/** Capitalises the first word, unless it is the name of a host or VM, or is not a plain word. */
 function begun(said: string): string {
   const word = /^[a-z]+(?=[\s,:;]|$)/.exec(said)?.[0];
   return word && !isName(word) ? word.charAt(0).toUpperCase() + said.slice(1) : said;
@@ -23,7 +23,7 @@ function begun(said: string): string {
 
 export const said = (message = "") => begun(FIELDS.reduce((words, [what, word]) => words.replace(what, word), message));
 
-/** What is wrong with a field, with its bounds as people type them. */
+/** Formats a field's validation error, with readable bounds. */
 export function saidOfField(message: string, kind?: string): string {
   const format = kind === "size" ? mib : count;
   return said(message.replace(/^is [^;]*; (it must be) (\d+) to (\d+)/, (_, must: string, least: string, most: string) => `${must} ${format(least)} to ${format(most)}`));

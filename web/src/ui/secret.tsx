@@ -7,7 +7,7 @@ interface Props {
   title: string;
   hint: string;
   secret: string;
-  /** Whether it is a command. */
+  /** Whether the secret is shown as a CLI command. */
   command?: boolean;
   /** A file with the secret and everything else that its user needs. */
   file?: { name: string; content: string };

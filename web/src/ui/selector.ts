@@ -1,12 +1,12 @@
-// The filter of a table in the language of the API and the CLI, where that finds the same rows.
+// Translates a table's filter to a selector for the API and the CLI, if one matches the same rows.
 import type { Part } from "../pages/vms/filter";
 
-/** What a field of the filter is called there, or the terms for one of its values. */
+/** For each filter field: its API name, or a function that translates a value to terms. */
 export type Names = Record<string, string | ((value: string) => string)>;
 
 type Row = Record<string, unknown>;
 
-/** A term for a part; nothing if there is none. The language has neither OR nor `*`, and looks for words in names only. */
+/** Translates one part, if possible. Selectors have neither OR nor `*`, and search for words only in names. */
 function term({ not, field, label, values }: Part, names: Names): string | undefined {
   const [value = ""] = values;
   if (values.length !== 1 || value.includes("*")) return undefined;
@@ -18,7 +18,7 @@ function term({ not, field, label, values }: Part, names: Names): string | undef
   return name && `${name}${not ? "!=" : "="}${lower}`;
 }
 
-/** What the API compares: the text of a field, empty if it is absent. */
+/** A field's value as the API compares it: as text, and empty if absent. */
 function textAt(row: Row, path: string): string {
   const steps = path.startsWith("labels.") ? [...("labels" in row || !("spec" in row) ? [] : ["spec"]), "labels", path.slice(7)] : path.split(".");
   const found = steps.reduce<unknown>((at, step) => (at as Row | undefined)?.[step], row);
@@ -31,10 +31,10 @@ function admits(row: Row, term: string): boolean {
   return sign === ":" ? text.includes(value) : (text === value) === (sign === "=");
 }
 
-/** The terms of all parts, as far as there are some. */
+/** The terms for each part; `undefined` for a part that cannot be translated. */
 export const terms = (parts: Part[], names: Names) => parts.map((part) => term(part, names)?.split(" AND "));
 
-/** The filter that finds `shown` of `all`; empty if no filter is needed, and nothing if none finds exactly these. */
+/** The selector that picks exactly `shown` from `all`. Empty if there is no filter; `undefined` if no selector fits. */
 export function selector<T extends object>(parts: Part[], names: Names, all: T[], shown: T[]): string | undefined {
   if (!parts.length) return "";
   const found = terms(parts, names);

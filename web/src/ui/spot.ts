@@ -1,4 +1,4 @@
-// Finds a control of a table again after it was drawn anew: rows move, and their elements are reused for others.
+// Finds a table's control again after a rerender, in which rows move and their elements are reused.
 const CONTROLS = "a, input, button";
 
 export interface Spot {

@@ -1,4 +1,4 @@
-// A state as a shape, a word and a colour, so that none of them has to be seen.
+// Shows a state by shape, text and colour, so that users need not rely on any one of them.
 import type { Alert, Host, Node, Operation, Token, Vm } from "../api/schema";
 import { text } from "../text";
 
@@ -7,7 +7,7 @@ type Shape = "disc" | "check" | "half" | "ring" | "square" | "bars" | "triangle"
 
 type Look = readonly [Tone, Shape];
 
-/** States that the API names. One that is new there does not compile until it has a look. */
+/** The API's states. A new one is a compile error until it is added to `KNOWN`. */
 type Known = NonNullable<Vm["phase"] | Operation["status"] | Host["status"] | Host["schedule"] | Node["role"] | Alert["state"] | Alert["severity"] | Token["status"]>;
 
 const KNOWN: Record<Known, Look> = {
@@ -49,7 +49,7 @@ const KNOWN: Record<Known, Look> = {
   expired: ["still", "cross"],
 };
 
-/** States that only the pages tell apart, or that the API does not list. */
+/** States that exist only in the dashboard, or that the API's schema does not list. */
 const OTHERS: Record<string, Look> = {
   underway: ["busy", "half"],
   away: ["warn", "half"],
@@ -88,7 +88,7 @@ const SHAPES: Record<Shape, preact.JSX.Element> = {
 
 export const look = (state: string): Look => (KNOWN as Record<string, Look>)[state] ?? OTHERS[state] ?? ["still", "ring"];
 
-/** The shape alone, for where the word stands beside it. */
+/** The icon alone, for use next to the state's text. */
 export function Sign({ state }: { state: string }) {
   const [tone, shape] = look(state);
   return (

@@ -1,4 +1,4 @@
-// A table: sorted by the address, drawn only where it is in view, with a selection if it has one.
+// A virtualised table with optional row selection. Its sort order is stored in the URL.
 import type { ComponentChildren, RefObject } from "preact";
 import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import { setQuery, useQuery } from "../nav/route";
@@ -12,9 +12,9 @@ export interface Column<T> {
   id: string;
   name: string;
   cell: (row: T) => ComponentChildren;
-  /** What it is sorted by; without it, it is not sorted. */
+  /** The sort key. Without it, the column cannot be sorted. */
   by?: (row: T) => string | number;
-  /** Numbers end at the right. */
+  /** Aligns the column to the right. */
   number?: boolean;
   /** Left out on narrow screens. */
   wide?: boolean;
@@ -33,18 +33,18 @@ interface Props<T> {
   rows: T[];
   id: (row: T) => string;
   selection?: Selection;
-  /** The order when the address names none: a column's id, after `-` from the highest down. */
+  /** The default order: a column's id, prefixed with `-` for descending. */
   order?: string;
   empty?: ComponentChildren;
-  /** What a row is called; what the first column is sorted by if absent. */
+  /** A row's accessible name; by default the first column's sort key. */
   called?: (row: T) => string;
   /** Whether rows have two lines on narrow screens. */
   tall?: boolean;
-  /** One of several tables of a page: its order is not in the address. */
+  /** For a secondary table of a page: its order is not stored in the URL. */
   minor?: boolean;
 }
 
-/** Numbers in names count as numbers: `web-9` comes before `web-10`. */
+/** Pads numbers in names for natural order: `web-9` comes before `web-10`. */
 const natural = (key: string | number) => (typeof key === "string" ? key.replace(/\d+/g, (digits) => digits.padStart(9, "0")) : key);
 const later = <T,>(a: T, b: T) => (a < b ? -1 : a > b ? 1 : 0);
 
@@ -69,7 +69,7 @@ export function Table<T>({ name, columns, rows, id, selection, order = "", empty
   const shown = ordered.slice(first, end);
   const guard = useRowGuard(shown.map(id), `${first} ${current} ${location.search}`);
   const onFocusIn = useFocusedRow(table);
-  /** The row from which Shift selects a range: rows move, and their ids stay. */
+  /** The id of the anchor row for a Shift selection. It is not an index, because rows move. */
   const last = useRef<string>(undefined);
 
   const toggle = (index: number, event: MouseEvent) => {
@@ -86,7 +86,7 @@ export function Table<T>({ name, columns, rows, id, selection, order = "", empty
 
   if (!rows.length && empty) return <div class="nothing">{empty}</div>;
   const all = rows.length > 0 && rows.every((row) => selection?.chosen.has(id(row)));
-  // On narrow screens there are fewer columns, of which that with the buttons needs more.
+  // Narrow screens have fewer columns, and the actions column needs a larger share.
   const part = ({ id, share = 1, wide }: Column<T>, narrow: boolean) => (narrow && wide ? 0 : narrow && id === "actions" ? 1.4 * share : share);
   const width = (column: Column<T>, narrow = false) => `${(100 * part(column, narrow)) / columns.reduce((sum, other) => sum + part(other, narrow), 0)}%`;
   const space = (count: number) => count > 0 && <tr aria-hidden="true" style={{ height: `${count * rowPx}px` }} />;
@@ -121,7 +121,7 @@ export function Table<T>({ name, columns, rows, id, selection, order = "", empty
           const key = id(row);
           const chosen = selection?.chosen.has(key);
           return (
-            // Rows that go out of view get the words of those that come: half the work of making new ones.
+            // The key reuses the elements of rows that scroll out of view, which halves the rendering work.
             <tr key={(first + index) % most} data-row={key} class={chosen ? "chosen" : ""} aria-rowindex={first + index + 2}>
               {selection && (
                 <td class="pick">
@@ -182,7 +182,7 @@ function Heading<T>({ column, order, sort }: { column: Column<T>; order: string;
   );
 }
 
-/** The arrow keys go from row to row, over what can be opened there. */
+/** Moves the focus to the same column of the next or previous row on an arrow key. */
 function walk(event: KeyboardEvent): void {
   const step = { ArrowDown: "nextElementSibling", ArrowUp: "previousElementSibling" }[event.key] as "nextElementSibling" | undefined;
   const cell = (event.target as Element).closest("td");

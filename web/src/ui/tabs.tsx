@@ -1,4 +1,4 @@
-// The parts of an object's page. Each has an address of its own.
+// The tabs of an object's page, each with its own URL.
 interface Props {
   label: string;
   base: string;
@@ -6,7 +6,7 @@ interface Props {
   current: string;
 }
 
-/** The first part has the object's own address. */
+/** The first tab has the object's own URL. */
 export const Tabs = ({ label, base, tabs, current }: Props) => (
   <nav class="tabs" aria-label={label}>
     {tabs.map(([id, name], index) => (

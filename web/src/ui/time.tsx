@@ -1,4 +1,4 @@
-// Moments, told by how long ago they were, with the exact time at hand.
+// Formats times and durations. Times are relative, with the exact time as a tooltip.
 import { Cell, useSources } from "../live/cell";
 
 const UNITS: [Intl.RelativeTimeFormatUnit, number][] = [
@@ -13,10 +13,10 @@ const clock = new Intl.DateTimeFormat(undefined, { month: "short", day: "numeric
 
 export const now = new Cell(Date.now());
 setInterval(() => now.set(Date.now()), 5000);
-/** Whether moments are shown as times of day; the key `t` changes it. */
+/** Whether times are shown as absolute instead of relative. The key `t` toggles it. */
 export const exactly = new Cell(false);
 
-/** Clocks differ a little, and what has just happened is not yet to come. */
+/** Tolerated clock skew, so that a recent event is not shown as in the future. */
 const SKEW_S = 10;
 
 export function ago(at: string): string {
@@ -45,7 +45,7 @@ export function Time({ at }: { at?: string }) {
   );
 }
 
-/** A length of time: `3.2 s`, `4 min 10 s`, `2 h 5 min`. */
+/** Formats a duration: `3.2 s`, `4 min 10 s`, `2 h 5 min`. */
 export function span(ms: number): string {
   const seconds = Math.max(0, ms / 1000);
   if (seconds < 1) return `${Math.round(ms)} ms`;
@@ -59,13 +59,13 @@ export function span(ms: number): string {
 
 const TYPED_MS: [unit: string, ms: number][] = [["d", 86_400_000], ["h", 3_600_000], ["m", 60_000], ["s", 1000], ["ms", 1]];
 
-/** A length of time as people type it: `20s`, `5m`. */
+/** Formats a duration for an input field: `20s`, `5m`. */
 export function typedTime(ms: number): string {
   const [unit, size] = TYPED_MS.find(([, size]) => ms >= size && ms % size === 0) ?? ["ms", 1];
   return `${ms / size}${unit}`;
 }
 
-/** Milliseconds of a typed length of time; a plain number is one already. */
+/** Parses a typed duration to milliseconds. A plain number is milliseconds. */
 export function toMs(typed: string): number {
   const [, number = "", unit = "ms"] = /^\s*([\d.]+)\s*(ms|s|m|min|h|d)?\s*$/i.exec(typed) ?? [];
   const size = TYPED_MS.find(([name]) => name === unit.toLowerCase().replace("min", "m"))?.[1] ?? 1;

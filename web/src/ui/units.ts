@@ -1,9 +1,9 @@
-// Numbers as people read them, in the way of the reader's language.
+// Formats numbers, sizes and prices in the user's locale.
 const plain = new Intl.NumberFormat();
 const short = new Intl.NumberFormat(undefined, { maximumFractionDigits: 1 });
 const share = new Intl.NumberFormat(undefined, { style: "percent", maximumFractionDigits: 0 });
 
-/** Prices in the cluster's currency; without its name for whoever may not know it. */
+/** Price formats in the cluster's currency; without a symbol if the credential cannot read the currency. */
 function prices(currency?: string) {
   const style = currency ? ({ style: "currency", currency } as const) : {};
   return {
@@ -24,7 +24,7 @@ export const percent = (part: number, whole: number) => share.format(whole ? par
 export function bytes(value: number | string = 0): string {
   let size = Number(value);
   let unit = 0;
-  // Not `1,024 MiB` for what is a little less than 1 GiB.
+  // Round first, so that slightly less than 1 GiB is not shown as `1,024 MiB`.
   for (; Math.round(size * 10) >= 10_240 && unit < SIZES.length - 1; unit++) size /= 1024;
   return `${short.format(size)} ${SIZES[unit]}`;
 }
@@ -33,10 +33,10 @@ export const mib = (value: number | string = 0) => bytes(Number(value) * 1024 * 
 export const perHour = (micros: number | string = 0) => `${price.hour.format(Number(micros) / 1e6)}/h`;
 export const perMonth = (micros: number | string = 0) => price.month.format((Number(micros) / 1e6) * HOURS_PER_MONTH);
 
-/** A size as people would type it. */
+/** Formats a size for an input field. */
 export const typed = (mib: number | string = 0) => (Number(mib) % 1024 ? `${mib}M` : `${Number(mib) / 1024}G`);
 
-/** A size as people type it: `2048`, `2G`, `1.5 TiB`. Plain numbers are MiB, as for the CLI. */
+/** Parses a typed size such as `2048`, `2G` or `1.5 TiB`. Plain numbers are MiB, as for the CLI. */
 export function toMib(text: string): number {
   const parts = /^\s*([\d.]+)\s*([kmgt]?)(i?b)?\s*$/i.exec(text);
   if (!parts) return NaN;

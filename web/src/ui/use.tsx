@@ -1,4 +1,4 @@
-// What a VM or a host used over time.
+// Usage charts of a VM or host.
 import type { Sample, Series } from "../api/schema";
 import { setQuery, useQuery } from "../nav/route";
 import { text } from "../text";
@@ -9,7 +9,7 @@ import { Choices } from "./filter";
 import { bytes, decimal } from "./units";
 
 const t = text.use;
-/** Each period with how often its values can change. */
+/** The periods, each with its refresh interval in ms. */
 const PERIODS: [seconds: string, name: string, every: number][] = [
   ["3600", t.hour, 10_000],
   ["86400", t.day, 60_000],

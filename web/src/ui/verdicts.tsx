@@ -19,13 +19,13 @@ interface Props {
 
 const zonesOf = (hosts: Host[]) => new Set(hosts.filter(isZone).map(({ name }) => name));
 
-/** The verdicts that say something: those of zones only if a machine may be rented for the VM. */
+/** Omits providers' zones, unless the VM may be rented or already runs in the zone. */
 export function useVerdicts(all: HostVerdict[], rents: boolean): HostVerdict[] {
   const zones = zonesOf(useRows(known));
   return all.filter(({ host, here }) => rents || here || !zones.has(host));
 }
 
-/** What is missing, with how much there is. */
+/** Replaces a "not enough" reason by the host's free and total capacity. */
 function plainly(reason: string, host?: Host): string {
   const [cpus, all] = [Number(host?.cpuMillicores ?? 0), Number(host?.memoryMib ?? 0)];
   if (reason === "without enough cpu" && cpus) return t.cpus(decimal((cpus - Number(host?.usedCpuMillicores ?? 0)) / 1000), decimal(cpus / 1000));

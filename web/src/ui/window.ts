@@ -1,12 +1,12 @@
-// Which rows of a long table are in view, so that only these are drawn.
+// Computes which rows of a long table are visible, so that only these are rendered.
 import { useLayoutEffect, useState } from "preact/hooks";
 import type { RefObject } from "preact";
 
 const ROW_PX = 34;
-/** Rows are drawn in steps, so that scrolling by a few pixels draws nothing. */
+/** The window moves by this many rows, so that small scrolls need no rerender. */
 const STEP = 6;
 
-/** The first row to draw, the one after the last, how many are drawn at most, and how high each is. */
+/** Returns the first row to render, the one after the last, the most rows rendered, and the row height. */
 export function useWindow(table: RefObject<HTMLElement | null>, rows: number): [first: number, end: number, most: number, rowPx: number] {
   const [first, setFirst] = useState(0);
   const [height, setHeight] = useState(900);

@@ -1,4 +1,4 @@
-// Credentials: who may do what.
+// Lists, creates and revokes credentials.
 import { change, get } from "../../api/call";
 import type { CreateCredentialResponse, Credential, ListProjectsResponse, Version } from "../../api/schema";
 import { session } from "../../api/session";
@@ -17,14 +17,14 @@ import { Time } from "../../ui/time";
 const t = text.access;
 const DAY = 86_400;
 
-/** What the CLI needs of a cluster, as `novacron credential create --access-out` writes it. */
+/** Builds an access file for the CLI, as `novacron credential create --access-out` does. */
 async function accessFile(bearer = "", project = ""): Promise<string> {
   const { authority, clusterId } = await get<Version>("/v1/version");
   const endpoints = (cluster.get()?.nodes ?? []).map(({ apiAddress }) => apiAddress);
   return `${JSON.stringify({ endpoints, authority, server_name: `${clusterId}.novacron`, bearer, project: project || undefined }, null, 2)}\n`;
 }
 
-/** Where others open the dashboard: this page may be served by a command on the user's own machine. */
+/** The dashboard's URL for other users. This page may be served by a proxy on the user's own machine. */
 function address(): string {
   const node = cluster.get()?.nodes?.[0]?.apiAddress;
   return /^(127\.|localhost$)/.test(location.hostname) && node ? `https://${node}/` : `${location.origin}/`;

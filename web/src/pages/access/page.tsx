@@ -1,4 +1,4 @@
-// Who may use the cluster, and which machines may join it.
+// The access page: credentials and join tokens.
 import { change } from "../../api/call";
 import type { CreateTokenResponse, ListCredentialsResponse, ListTokensResponse, Token } from "../../api/schema";
 import { may, session } from "../../api/session";
@@ -44,7 +44,7 @@ export function Access() {
   );
 }
 
-/** What someone sees who may not see the credentials of others. */
+/** Shows a non-admin's own credential. */
 function Own() {
   const own = session.get();
   return (

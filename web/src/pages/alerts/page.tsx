@@ -1,4 +1,4 @@
-// Alerts, the rules that raise them, and the silences that keep them quiet.
+// Alerts, alert rules and silences.
 import { acknowledge, silence } from "../../act/alert";
 import { deleteRule, deleteSilence, setRule } from "../../act/alert-rule";
 import type { Alert, AlertRule, ListAlertRulesResponse, ListSilencesResponse, Silence } from "../../api/schema";
@@ -22,7 +22,7 @@ import { alertState } from "./waiting";
 const t = text.alerts;
 const c = text.columns;
 
-/** What it is about, after its severity. */
+/** The alert's severity and subject. */
 function About({ alert }: { alert: Alert }) {
   const { of, name, project, severity } = alert;
   const pages: Record<string, string> = { vm: to`/vms/${project}/${name}`, host: to`/hosts/${name}`, node: "/settings/nodes", provider: to`/providers/${name}` };
@@ -36,7 +36,7 @@ function About({ alert }: { alert: Alert }) {
   );
 }
 
-/** Those that fire come first, and of these the critical ones. */
+/** Sort key by state, then by severity. */
 const urgency = (alert: Alert) => `${alertState(alert)} ${alert.severity}`;
 
 const ALERTS: Column<Alert>[] = [
@@ -67,7 +67,7 @@ const ALERTS: Column<Alert>[] = [
   },
 ];
 
-/** What people have dealt with is a state of its own here only. */
+/** The states "acknowledged" and "silenced" exist only in the dashboard. */
 const NAMES: Names = { state: "state", severity: "severity", rule: "rule" };
 
 export function Alerts() {

@@ -1,4 +1,4 @@
-// What the form for a new VM asks, in groups of which the first is always open.
+// The fields of the form for a new VM, in groups. The first group is always open.
 import type { Host, Image, Project, Provider, VmSpec } from "../../api/schema";
 import { text } from "../../text";
 import type { Values } from "../../ui/draft";
@@ -11,11 +11,11 @@ const f = text.create.fields;
 
 export interface Known {
   projects: Pick<Project, "name">[];
-  /** Those that the chosen project may use. */
+  /** The images that the chosen project may use. */
   images: Image[];
   hosts: Host[];
   providers: Provider[];
-  /** What is chosen at first. */
+  /** The initial selections. */
   project: string;
   image: string;
 }
@@ -88,14 +88,14 @@ export function groups({ projects, images, hosts, providers, project, image }: K
 
 const given = <T,>(value: T, typed = "") => (typed.trim() ? value : undefined);
 
-/** The keys as cloud-init takes them. JSON is YAML too, so a key may contain anything. */
+/** Builds cloud-init user data. SSH keys are written as JSON, which is valid YAML and escapes any content. */
 function userData({ userData = "", sshKeys = "" }: Values): string | undefined {
   if (userData.trim()) return userData;
   const keys = sshKeys.split("\n").map((key) => key.trim()).filter(Boolean);
   return keys.length ? `#cloud-config\nssh_authorized_keys: ${JSON.stringify(keys)}\n` : undefined;
 }
 
-/** What was typed, as the cluster takes it, and tells what is wrong with it. */
+/** Converts the form's values to a spec. The cluster validates it. */
 export function toSpec(v: Values): VmSpec {
   const spec = {
     vcpus: Number(v.vcpus) || 0,

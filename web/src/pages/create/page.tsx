@@ -1,4 +1,4 @@
-// Creates a VM, and says beforehand where it would run.
+// The form for a new VM, with a preview of its placement.
 import { useEffect, useState } from "preact/hooks";
 import { change } from "../../api/call";
 import type { Image, ListImagesResponse, ListProjectsResponse, ListProvidersResponse } from "../../api/schema";
@@ -22,7 +22,7 @@ import { PlanPanel, usePlan } from "./plan";
 
 const t = text.create;
 
-/** What each name means in a project. Its own images come last in the list, and so take the place of those that all may use. */
+/** The images that a project sees. Its own come last in the list, and so override shared ones of the same name. */
 const ofProject = (images: Image[], project: string) => [...new Map(images.filter((image) => !image.project || image.project === project).map((image) => [image.name, image])).values()];
 
 export function CreateVm() {
@@ -41,7 +41,7 @@ export function CreateVm() {
   const fields = all.flatMap((group) => group.fields);
   const values = filled(fields, typed);
   const usual = own.reduce<Image | undefined>((a, b) => ((a?.vms ?? -1) >= (b.vms ?? 0) ? a : b), undefined)?.name;
-  // The image that most VMs have is a good guess, and shows at once where the VM would go.
+  // Preselect the most used image, so that the placement preview appears at once.
   useEffect(() => {
     if (!images.length || own.some(({ name }) => name === values.image)) return;
     setGuess(usual ?? "");

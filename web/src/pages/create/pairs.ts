@@ -1,4 +1,4 @@
-// Pairs such as labels, as people type them: `KEY=VALUE`, one a line.
+// Converts pairs such as labels to and from text with one `KEY=VALUE` per line.
 export const toLines = (pairs: Record<string, string> = {}) =>
   Object.entries(pairs)
     .map(([key, value]) => `${key}=${value}`)

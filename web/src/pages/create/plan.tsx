@@ -1,4 +1,4 @@
-// Where the VM of the form would go, asked while one types. The rules that answer also decide when it is created.
+// Previews a new VM's placement while the user types. The cluster uses the same rules as for creating it.
 import { useEffect, useState } from "preact/hooks";
 import { Refusal, type Violation, question } from "../../api/call";
 import type { PlannedVm, PlanVmsResponse } from "../../api/schema";
@@ -22,7 +22,7 @@ export interface Plan {
   error?: unknown;
 }
 
-/** What is wrong with fields is shown at them, as when the VM is created. */
+/** Converts validation errors to an error response, so that they appear at their fields as on submit. */
 function answer(vm?: PlannedVm & { violations?: Violation[] }): Plan {
   return vm?.violations?.length ? { error: new Refusal(400, vm.message ?? "", [{ fieldViolations: vm.violations }]) } : { vm };
 }
@@ -62,7 +62,7 @@ export function PlanPanel({ plan: { vm, error }, image, rents }: { plan: Plan; i
   );
 }
 
-/** A way to a project's limits, for whoever may change them and does not have to ask an admin. */
+/** Links to the limits of the project that a message names, if the user may change them. */
 function Limits({ said }: { said: string }) {
   const project = /not offered to project ([a-z0-9-]+)/.exec(said)?.[1];
   if (!project || !may("admin", "cluster")) return null;

@@ -1,11 +1,11 @@
-// What happened, when, and who asked for it. The newest first.
+// A list of events with time and author, newest first.
 import type { Change, Event, ListEventsResponse } from "../../api/schema";
 import { to } from "../../nav/route";
 import { text } from "../../text";
 import { useAsked } from "../../ui/asked";
 import { Time } from "../../ui/time";
 
-/** An entry can change thousands of objects. */
+/** Most changes shown for an event. One log entry can change thousands of objects. */
 const SHOWN = 4;
 
 interface Props {
@@ -14,7 +14,7 @@ interface Props {
   project?: string;
   by?: string;
   limit?: number;
-  /** Whether to leave out the operations on VMs and hosts, which the API counts to their kinds. */
+  /** Whether to omit operations on VMs and hosts, which the API includes under those kinds. */
   plain?: boolean;
 }
 
@@ -24,7 +24,7 @@ export function Events({ name, kinds = [], project, by, limit = 100, plain }: Pr
   if (name) query.set("name", name);
   if (by) query.set("by", by);
   const { value } = useAsked<ListEventsResponse>(`/v1/events?${query}`, { kinds: kinds.length ? kinds : ["vm", "operation", "host"] });
-  // An event has all changes of an entry, also those that nobody asked for.
+  // An event has all changes of its log entry, including those that do not match the query.
   const mine = (change: Change) => (!project || !change.project || change.project === project) && (!plain || kinds.includes(change.kind ?? ""));
   const all = (value?.events ?? []).map((event) => ({ event, changes: told(event).filter(mine) })).filter(({ changes }) => changes.length);
   const rows = all.filter((row, index) => !repeats(row, all[index - 1]));
@@ -61,7 +61,7 @@ function repeats(row: Row, before?: Row): boolean {
   return before !== undefined && words(row) === words(before);
 }
 
-/** Each object once: an entry may change it several times over. */
+/** Removes duplicate changes: an entry may change an object several times. */
 function told({ changes = [] }: Event): Change[] {
   const seen = new Set<string>();
   return changes.filter(({ kind, object, verb }) => {

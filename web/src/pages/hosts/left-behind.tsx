@@ -1,4 +1,4 @@
-// What is on a host and belongs to no VM of the cluster: disks that were left there, and guests of others.
+// A host's orphaned disks and foreign VMs.
 import { send } from "../../api/call";
 import type { Host, ListForeignVmsResponse, ListOrphansResponse, Orphan } from "../../api/schema";
 import { may } from "../../api/session";
@@ -24,7 +24,7 @@ function remove(host: string, orphan: Orphan, done: () => void): void {
       command={() => novacron("host delete-orphan", [host, orphan.orphan], { "end-guest": orphan.running })}
       run={async () => {
         await send("DELETE", `${to`/v1/hosts/${host}/orphans/${orphan.orphan}`}${orphan.running ? "?endGuest=true" : ""}`);
-        // No event tells of it.
+        // The deletion causes no event, so refetch.
         done();
       }}
     >

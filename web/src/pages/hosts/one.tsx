@@ -1,4 +1,4 @@
-// One host: how full it is, what runs there, and what keeps VMs away.
+// One host: its state, allocation and VMs.
 import { confirmDead, cordon, drain, labelHost, open, probe, removeHost } from "../../act/host";
 import type { Host } from "../../api/schema";
 import { may } from "../../api/session";

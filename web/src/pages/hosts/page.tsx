@@ -1,4 +1,4 @@
-// All hosts: how full each is, and which need somebody.
+// All hosts, with their state and allocation.
 import type { Host } from "../../api/schema";
 import { hosts, useFullHosts } from "../../live/cluster";
 import { to, useQuery } from "../../nav/route";
@@ -19,7 +19,7 @@ const t = text.hosts;
 const c = text.columns;
 const share = (used = "0", all = "0") => (Number(all) ? Number(used) / Number(all) : 0);
 
-/** How full it is; a zone of a provider has no size. */
+/** An allocation bar; a dash for a provider's zone, which has no capacity. */
 const Full = ({ host, share, of }: { host: Host; share: number; of: string }) =>
   isZone(host) ? (
     <span class="reason">–</span>
@@ -46,7 +46,7 @@ const COLUMNS: Column<Host>[] = [
   { id: "labels", name: c.labels, share: 1.6, wide: true, cell: ({ labels }) => <Labels labels={labels} /> },
 ];
 
-/** A state here is made of two fields of the API. */
+/** Translates a displayed state to the API's `status` and `schedule` fields. */
 const STATES = (state: string) => (state === "lost" || state === "unattended" ? `status=${state}` : `status=ready AND schedule=${state === "ready" ? "open" : state}`);
 const NAMES: Names = { state: STATES, node: "node", driver: "driver" };
 

@@ -1,4 +1,4 @@
-// Adds an image, with a disk from this machine. The command also downloads, unpacks and converts.
+// Adds an image by uploading a local disk. Only the CLI can also download, unpack and convert disks.
 import { useEffect, useId, useRef, useState } from "preact/hooks";
 import { change, question } from "../../api/call";
 import { uploadDisk } from "../../api/upload";
@@ -15,7 +15,7 @@ export function AddImage() {
   const [disk, setDisk] = useState<File>();
   const [sent, setSent] = useState<number>();
   const end = useRef(new AbortController());
-  // Whoever closes the dialog does not want it any more.
+  // Closing the dialog cancels the upload.
   useEffect(() => () => end.current.abort(), []);
   return (
     <Act
@@ -27,7 +27,7 @@ export function AddImage() {
       ]}
       command={({ name, project }) => novacron("image create", [name], { ...(disk ? { disk: disk.name } : { from: "debian:13" }), project })}
       run={async ({ name, project }) => {
-        // A name that cannot be had is refused before the upload.
+        // Validate the name before uploading.
         await question("/v1/images", { name, project, mutation: { validateOnly: true } });
         const uploaded = disk && (await uploadDisk(disk, setSent, end.current.signal));
         await change("POST", "/v1/images", { name, project, origin: disk?.name ?? t.empty, ...uploaded });

@@ -18,7 +18,7 @@ import { AddImage } from "./add";
 const t = text.images;
 const c = text.columns;
 
-/** A name may mean another image to a project than to the cluster, so that it is deleted by its id. */
+/** Deletes an image by id, because a project's image and a shared one may have the same name. */
 function remove({ id, name, project }: Image): void {
   openDialog(
     <Act

@@ -1,4 +1,4 @@
-// What a person can do to an operation in its state.
+// The action buttons for an operation, depending on its status.
 import { abandon, cancel, resume, retry } from "../../act/operation";
 import type { Operation } from "../../api/schema";
 import { may } from "../../api/session";
@@ -8,7 +8,7 @@ const t = text.operations;
 
 export function OperationActions({ operation, small }: { operation: Operation; small?: boolean }) {
   const stuck = operation.status === "stuck";
-  // One that is stuck has ended, and a person decides what becomes of it.
+  // A stuck operation counts as done, but the user can still retry or abandon it.
   if (!may("operator") || (operation.done && !stuck)) return null;
   const style = small ? "small" : "";
   return (

@@ -1,4 +1,4 @@
-// An operation in a line: what it does to what, and how far it is.
+// A one-line summary of an operation: kind, subject and progress.
 import type { Operation } from "../../api/schema";
 import { to } from "../../nav/route";
 import { text } from "../../text";
@@ -7,10 +7,10 @@ import { Sign, State } from "../../ui/state";
 import { Time } from "../../ui/time";
 import { percent } from "../../ui/units";
 
-/** `running` is what VMs are too, and looks different there. */
+/** Maps `running` to `underway`, because a running VM has another icon. */
 export const operationState = ({ status }: Operation) => (status === "running" ? "underway" : (status ?? ""));
 
-/** What it does to what. */
+/** The operation's kind and subject. */
 export const operationName = ({ kind, vm, host, volume }: Operation) => [text.kinds[kind] ?? kind, vm || host || volume].filter(Boolean).join(" ");
 
 export function Subject({ operation }: { operation: Operation }) {
@@ -18,7 +18,7 @@ export function Subject({ operation }: { operation: Operation }) {
   return operation.host ? <HostName name={operation.host} /> : null;
 }
 
-/** How far a migration has copied its VM. */
+/** A migration's progress. */
 export function Progress({ operation: { done, progress } }: { operation: Operation }) {
   const total = Number(progress?.totalBytes ?? 0);
   return done || !total ? null : <span>{text.operations.copied(percent(total - Number(progress?.remainingBytes ?? 0), total))}</span>;

@@ -1,4 +1,4 @@
-// One operation: its steps, its parts, and how it ended.
+// One operation: its steps, child operations and result.
 import type { ListOperationsResponse, Operation } from "../../api/schema";
 import { operations, vms } from "../../live/cluster";
 import { useRows } from "../../live/rows";
@@ -19,7 +19,7 @@ import { Course } from "./steps";
 
 const t = text.operations;
 
-/** Where a VM is now. After a drain, that is where it went, unless somebody has moved it since. */
+/** A VM's current host. After a drain this is its target, unless it has migrated again. */
 function hostOf(project?: string, name?: string) {
   const vm = name && vms.list().find((vm) => vm.name === name && vm.project === project);
   return vm && vm.host ? <HostName name={vm.host} /> : null;

@@ -1,4 +1,4 @@
-// All operations, live: what runs, what waits, and what a person must decide.
+// All operations, live, and the queues.
 import { useMemo } from "preact/hooks";
 import type { ListOperationsResponse, ListQueuesResponse, Operation } from "../../api/schema";
 import { session } from "../../api/session";
@@ -49,7 +49,7 @@ const NAMES: Names = { state: (state) => `status=${state === "underway" ? "runni
 export function Operations() {
   const live = useRows(operations);
   const filter = useQuery("q");
-  // What ended before the page was opened, beyond the latest.
+  // Older operations, which the live cache does not keep.
   const older = useAsked<ListOperationsResponse>("/v1/operations?page.pageSize=1000&page.orderBy=created_at%20desc").value?.operations;
   const all = useMemo(() => {
     const known = new Set(live.map(({ id }) => id));

@@ -18,7 +18,7 @@ export const Steps = ({ operation }: { operation: Operation }) => (
   </article>
 );
 
-/** How an operation went so far. */
+/** An operation's steps so far, its message and its progress. */
 export function Course({ operation }: { operation: Operation }) {
   const time = useCell(now);
   const steps = operation.steps ?? [];

@@ -1,4 +1,4 @@
-// What needs attention, for the overview and for the number beside it in the navigation.
+// Collects the cluster's problems, for the overview and its badge in the navigation.
 import type { ListProvidersResponse } from "../../api/schema";
 import { session } from "../../api/session";
 import { useCell } from "../../live/cell";
@@ -10,7 +10,7 @@ import { majorityProblems } from "./majority";
 import { type Problem, problems } from "./problems";
 
 interface Found {
-  /** Whether everything was read that can tell of a problem. */
+  /** Whether all data that could show a problem has been loaded. */
   ready: boolean;
   problems: Problem[];
 }

@@ -1,4 +1,4 @@
-// What to do when a majority of the nodes is missing: nothing else can be done before.
+// Advice for a cluster that has lost its majority, which must be fixed before anything else.
 import type { Cluster, Node } from "../../api/schema";
 import { text } from "../../text";
 import { clockTime } from "../../ui/time";

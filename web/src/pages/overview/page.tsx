@@ -1,4 +1,4 @@
-// The overview: whether all is well, and else what to do first.
+// The overview: the cluster's health, and its problems by urgency.
 import type { ListProvidersResponse } from "../../api/schema";
 import { session } from "../../api/session";
 import { useCell } from "../../live/cell";

@@ -1,4 +1,4 @@
-// What the cluster has and how much of it is in use.
+// The overview's sections: VM phases, capacity, hosts and nodes.
 import type { Cluster, Host, Provider, Vm } from "../../api/schema";
 import { may } from "../../api/session";
 import { missing } from "../../live/known";
@@ -13,7 +13,7 @@ import { silentNodes } from "./problems";
 
 const t = text.overview;
 
-/** From what runs to what does not. */
+/** Display order, from running to not running. */
 const ORDER = ["running", "creating", "starting", "migrating", "restarting", "pausing", "paused", "stopping", "stopped", "deleting", "pending", "failed", "unknown"];
 
 export function Phases({ vms }: { vms: Vm[] }) {
@@ -47,7 +47,7 @@ export function Phases({ vms }: { vms: Vm[] }) {
 const sum = (hosts: Host[], field: "cpuMillicores" | "usedCpuMillicores" | "memoryMib" | "usedMemoryMib" | "diskMib" | "usedDiskMib") =>
   hosts.reduce((total, host) => total + Number(host[field] ?? 0), 0);
 
-/** What VMs were promised, of what hosts that answer can give. */
+/** Allocated and total capacity of the ready hosts. */
 export function Capacity({ hosts, providers }: { hosts: Host[]; providers: Provider[] }) {
   const ready = hosts.filter(({ status }) => status === "ready");
   const [cpu, cpus] = [sum(ready, "usedCpuMillicores") / 1000, sum(ready, "cpuMillicores") / 1000];

@@ -1,4 +1,4 @@
-// One thing to look at, with what can be done about it.
+// One problem, with its actions.
 import { useState } from "preact/hooks";
 import { may } from "../../api/session";
 import { acknowledge } from "../../act/alert";

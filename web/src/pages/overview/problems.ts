@@ -1,4 +1,4 @@
-// What is wrong, grouped by cause: a dead node is one thing to look at, however many alerts it raised.
+// Finds problems and groups them by cause: a dead node is one problem, however many alerts it raised.
 import type { Alert, Cluster, Host, Node, Operation, Provider, Vm } from "../../api/schema";
 import { groupBy } from "../../live/group";
 import { missing } from "../../live/known";
@@ -11,17 +11,17 @@ export interface Problem {
   id: string;
   level: "critical" | "warning";
   title: string;
-  /** What it means, and what to do. */
+  /** The consequences, and what to do. */
   advice: string;
-  /** Where to look at it. */
+  /** The page with details. */
   link?: [label: string, address: string];
-  /** What helps to do it, to be copied. */
+  /** Text to copy, such as node addresses. */
   copy?: string;
-  /** The host whose power somebody can confirm to be off. */
+  /** A host that an admin can confirm as powered off. */
   confirm?: Host;
-  /** Stuck operations that somebody can try again. */
+  /** Stuck operations that can be retried. */
   stuck?: Operation[];
-  /** The alert that stands for itself, and can be acknowledged here. */
+  /** The problem's only alert, which can be acknowledged here. */
   alert?: Alert;
 }
 
@@ -35,13 +35,16 @@ export interface Seen {
 }
 
 const SILENT_MS = 10_000;
-/** A VM that has just been created has no host yet either. */
+/** Grace period for pending VMs, because every new VM briefly has no host. */
 const PENDING_MS = 10_000;
 
 const t = text.problems;
 const list = (address: string): [string, string] => [t.show, address];
 
-/** The nodes that the leader, or without one the node that answered, does not reach. Of one that fell silent before it led, a leader knows no time. */
+/**
+ * The nodes that the leader, or else the responding node, cannot reach. A leader has no `silentMs` for a node that was
+ * already unreachable before its election.
+ */
 export function silentNodes(cluster?: Cluster): Node[] {
   if (!cluster?.fromLeader) return missing(cluster?.nodes).map(({ node }) => node);
   const follows = ({ role }: Node) => role === "voter" || role === "learner";
@@ -59,7 +62,7 @@ export function problems(seen: Seen): Problem[] {
   return [...found, ...alertProblems(rest)].sort((a, b) => rank(a) - rank(b));
 }
 
-/** What VMs, their operations and their alerts have in common. */
+/** The key that links a VM to its operations and alerts. */
 const nameOf = (project = "", vm = "") => `${project}/${vm}`;
 const rank = ({ level }: Problem) => (level === "critical" ? 0 : 1);
 
@@ -88,7 +91,7 @@ const on = (vms: Vm[], hosts: Host[]) => {
   return vms.filter(({ host }) => names.has(host)).length;
 };
 
-/** Lost hosts whose node answers, or whose node nobody knows of; the others belong to their node. */
+/** Reports lost hosts, except those of an unreachable node, which are part of that node's problem. */
 function hostProblems({ cluster, hosts, vms }: Seen): Problem[] {
   const gone = new Set<string | undefined>(silentNodes(cluster).map(({ name }) => name));
   const lost = hosts.filter(({ status, node, driver }) => status === "lost" && !gone.has(node) && driver);
@@ -149,7 +152,7 @@ function providerProblems(providers: Provider[]): Problem[] {
 const CLUSTER_RULES = ["quorum-at-risk", "node-silent", "operation-stuck"];
 const BROKEN = ["pending", "failed", "unknown"];
 
-/** Whether an alert only repeats what stands above it. */
+/** Whether another problem already covers an alert. */
 function explained({ of, name, project, rule = "" }: Alert, { hosts, cluster, providers }: Seen, broken: Set<string>): boolean {
   switch (of) {
     case "host":

@@ -44,7 +44,7 @@ function set(policy: MigrationPolicy = {}): void {
           connections: v.connections,
           "when-silent": v.whenSilent === "stay" ? "" : v.whenSilent,
           "never-slow-down": v.neverSlowDown === "true",
-          // What is not given gets its default.
+          // The command resets omitted options to their defaults, so pass them all.
           rounds: policy.roundsMax,
           "stalled-downtime": policy.stalledDowntimeMs || "",
           deadline: seconds(policy.deadlineMs),
@@ -53,7 +53,7 @@ function set(policy: MigrationPolicy = {}): void {
       }
       run={(v) =>
         change("PUT", to`/v1/migration-policies/${v.name}`, {
-          // What the form does not ask for stays as it is.
+          // Keep the fields that the form does not show.
           policy: {
             ...policy,
             project: v.project,

@@ -13,7 +13,7 @@ import { mib, percent } from "../../ui/units";
 
 const t = text.pools;
 
-/** Of one that no host has measured yet, nothing is known. */
+/** The used share of a pool; `undefined` until a host has measured it. */
 const used = ({ sizeMib = "0", freeMib }: Pool) => (freeMib === undefined || !Number(sizeMib) ? undefined : 1 - Number(freeMib) / Number(sizeMib));
 
 const Used = ({ share }: { share?: number }) =>

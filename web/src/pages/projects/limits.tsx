@@ -1,4 +1,4 @@
-// Changes what a project may use.
+// The dialog for a project's quota and offers.
 import { useState } from "preact/hooks";
 import { change, get } from "../../api/call";
 import type { ListProvidersResponse, Project, RentOffer } from "../../api/schema";
@@ -31,7 +31,7 @@ const fields = ({ quota = {}, offers = {}, isolated }: Project): FieldSpec[] => 
   { name: "isolated", label: t.isolated, kind: "check", value: isolated ? "true" : "" },
 ];
 
-/** For each provider what the machine of one VM may cost, and all of them together. */
+/** Two price limits for each provider: per VM, and in total. */
 const rentFields = (providers: string[], { offers = {} }: Project): FieldSpec[] =>
   providers.flatMap((provider) => {
     const offer = offers.providers?.find((offer) => offer.provider === provider);
@@ -41,7 +41,7 @@ const rentFields = (providers: string[], { offers = {} }: Project): FieldSpec[] 
     ];
   });
 
-/** One price stands for both, if only one is given. */
+/** If only one of a provider's two prices is given, it is used for both. */
 const rents = (providers: string[], v: Values): RentOffer[] =>
   providers.flatMap((provider) => {
     const [vm, all] = [v[`vm ${provider}`], v[`all ${provider}`]];
@@ -95,7 +95,7 @@ function Limits({ project, providers }: { project: Project; providers: string[] 
   );
 }
 
-/** Opens when the providers are known, as the form has fields for each. */
+/** Waits for the list of providers, because the form has fields for each. */
 function Loading({ project }: { project: Project }) {
   const { value, error } = useAsked<ListProvidersResponse>("/v1/providers?page.pageSize=1000");
   if (!value && error === undefined) return null;

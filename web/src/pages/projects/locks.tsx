@@ -1,4 +1,4 @@
-// The locks that are held in a project, for programs of which only one may work at a time.
+// The locks that are held in a project.
 import { change } from "../../api/call";
 import type { ListLocksResponse, Lock } from "../../api/schema";
 import { may } from "../../api/session";

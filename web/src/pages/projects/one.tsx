@@ -1,4 +1,4 @@
-// One project: what it uses and may use, and who has access.
+// One project: usage, quota, offers and credentials.
 import { change } from "../../api/call";
 import type { ListCredentialsResponse, Project, Quota, Usage } from "../../api/schema";
 import { may } from "../../api/session";

@@ -1,4 +1,4 @@
-// Projects, with what each uses of its quota.
+// All projects, with their usage and quota.
 import { change } from "../../api/call";
 import type { ListProjectsResponse, Project } from "../../api/schema";
 import { may } from "../../api/session";
@@ -14,7 +14,7 @@ import { count, mib } from "../../ui/units";
 
 const t = text.projects;
 
-/** What is used, and the most there may be if there is a limit. */
+/** Formats a usage, with its limit if there is one. */
 const of = (used: string, most?: string) => (most ? text.overview.of(used, most) : used);
 
 const COLUMNS: Column<Project>[] = [

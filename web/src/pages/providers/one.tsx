@@ -1,4 +1,4 @@
-// One account at a cloud: its limits, its zones, and what it offers at which price.
+// One provider: its limits, zones, machine types and prices.
 import { useMemo, useState } from "preact/hooks";
 import { adjustPrices, changeProvider, confirmProvider, mapImage, removeProvider, setPrice } from "../../act/provider";
 import type { ListOffersResponse, Offer, Provider, Zone } from "../../api/schema";
@@ -115,7 +115,7 @@ function Actions({ provider }: { provider: Provider }) {
   );
 }
 
-/** What fits a VM, the cheapest first. */
+/** The machine types that fit a VM's size, the cheapest first. */
 function Offers({ name }: { name: string }) {
   const [vcpus, setVcpus] = useState("2");
   const [gib, setGib] = useState("4");

@@ -1,4 +1,4 @@
-// Accounts at clouds: what is rented there, and what it costs.
+// All providers, with their rented machines and cost.
 import type { Currency, DataKey, ListProvidersResponse, Provider } from "../../api/schema";
 import { addProvider, setCurrency } from "../../act/provider";
 import { may } from "../../api/session";

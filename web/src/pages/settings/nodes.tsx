@@ -1,4 +1,4 @@
-// The nodes of the cluster: who leads, who keeps up, and who is silent.
+// The cluster's nodes: role, replication lag and reachability.
 import { change, question } from "../../api/call";
 import type { Node, TransferLeaderResponse } from "../../api/schema";
 import { may } from "../../api/session";

@@ -1,4 +1,4 @@
-// Changes what a VM has, how it behaves and where it may run.
+// The dialog to change a VM's spec.
 import { useState } from "preact/hooks";
 import { change as send, get } from "../../api/call";
 import type { ListProvidersResponse, Vm, VmSpec } from "../../api/schema";
@@ -18,7 +18,7 @@ import { toMib, typed } from "../../ui/units";
 import { type Known, groups, toSpec } from "../create/fields";
 import { fromLines, toLines } from "../create/pairs";
 
-/** What a VM keeps for life, or what is changed elsewhere. */
+/** Fields that are immutable, or are changed elsewhere. */
 const FIXED = ["name", "project", "image", "sshKeys", "disks", "userData", "stopped", "pool"];
 
 const valuesOf = (spec: Partial<VmSpec>): Values => ({
@@ -47,7 +47,7 @@ const valuesOf = (spec: Partial<VmSpec>): Values => ({
 
 const HINTS: Record<string, string> = { vcpus: text.vm.nextStart, memory: text.vm.nextStart, rootDisk: text.vm.grows, network: text.create.fields.networkHint };
 
-/** The groups of the form for a new VM, with what this one has. */
+/** The groups of the form for a new VM, filled with this VM's values. */
 function groupsOf(known: Known, spec: Partial<VmSpec> = {}): Group[] {
   const values = valuesOf(spec);
   const all = groups(known).map((group) => ({
@@ -57,7 +57,7 @@ function groupsOf(known: Known, spec: Partial<VmSpec> = {}): Group[] {
   return all.filter(({ fields }) => fields.length);
 }
 
-/** A change sends the whole spec, so what is not asked for stays as it is. */
+/** Merges the form into the spec. An update sends the whole spec, so fields that the form lacks must be kept. */
 function changed(spec: Partial<VmSpec>, values: Values): Partial<VmSpec> {
   const { image: _, pool: __, disks: ___, userData: ____, nics, rent, ...own } = toSpec(values);
   return { ...spec, ...own, nics: nics ?? [], rent: rent && { ...spec.rent, ...rent } };
@@ -73,7 +73,7 @@ function labels(before: Record<string, string> = {}, typed?: string): string[] {
 function command(vm: Vm, v: Values): string {
   const spec: Partial<VmSpec> = vm.spec ?? {};
   const before = valuesOf(spec);
-  /** An option is given for what differs. What was emptied is given as `none`, or as nothing at all. */
+  /** The value of a changed option; `undefined` if unchanged. A cleared field becomes the `none` argument. */
   const option = (name: string, none: string | null = null, value = v[name]) => (v[name] === before[name] ? undefined : value || none);
   return novacron("vm update", [vm.name], {
     project: inProject(vm.project),
@@ -108,7 +108,7 @@ function Change({ vm }: { vm: Vm }) {
   const known: Known = { projects: [], images: [], hosts: machines, providers, project: "", image: "" };
   const [first, ...more] = groupsOf(known, vm.spec);
   const path = to`/v1/projects/${vm.project}/vms/${vm.name}`;
-  // Made once: it remembers what others have changed meanwhile.
+  // Created once, because it remembers concurrent changes between attempts.
   const [save] = useState(() =>
     merging<Vm>({
       shown: vm,

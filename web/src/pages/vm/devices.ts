@@ -1,4 +1,4 @@
-// What a guest finds when it starts: firmware, TPM and the bus of its disks.
+// Form fields for firmware, TPM and disk bus.
 import type { VmSpec } from "../../api/schema";
 import { text } from "../../text";
 import type { Values } from "../../ui/draft";

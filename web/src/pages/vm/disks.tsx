@@ -1,4 +1,4 @@
-// The disks of a VM: its volumes, and the moments to which it can return.
+// A VM's snapshots and volumes.
 import { attach, deleteSnapshot, detach, rollBack, takeSnapshot } from "../../act/disk";
 import type { ListSnapshotsResponse, ListVolumesResponse, Snapshot, Vm, Volume } from "../../api/schema";
 import { may } from "../../api/session";

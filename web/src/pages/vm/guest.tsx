@@ -1,4 +1,4 @@
-// The guest's console and screen, which are pages of their own within this one.
+// The guest's console and screen, each in an iframe.
 import type { Vm } from "../../api/schema";
 import { text } from "../../text";
 import { Command, inProject, novacron } from "../../ui/command";

@@ -1,4 +1,4 @@
-// What was done to a VM, step by step, and who asked for it.
+// A VM's operations and events.
 import type { ListOperationsResponse, Vm } from "../../api/schema";
 import { text } from "../../text";
 import { useAsked } from "../../ui/asked";

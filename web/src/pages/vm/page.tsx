@@ -1,4 +1,4 @@
-// One VM: its state, what it does, and what can be done to it.
+// One VM: its state, actions and tabs.
 import { DEEDS, actOn, fits } from "../../act/vm";
 import type { Vm } from "../../api/schema";
 import { may } from "../../api/session";
@@ -21,7 +21,7 @@ const t = text.vm;
 
 export function VmPage({ names: [project = "", name = "", part = "summary"] }: PageProps) {
   const live = useRows(vms).find((vm) => vm.name === name && vm.project === project);
-  // It may be one of those that the page does not keep.
+  // The VM may be missing from the cache, whose size is limited.
   const asked = useAsked<Vm>(live || !vms.complete ? undefined : to`/v1/projects/${project}/vms/${name}`, { tells: true });
   const vm = live ?? asked.value;
   const within: [string, string] = [text.pages.vms ?? "", "/vms"];
@@ -51,7 +51,7 @@ export function VmPage({ names: [project = "", name = "", part = "summary"] }: P
   );
 }
 
-/** Only what makes sense in the VM's state, with what destroys it apart from the rest. */
+/** The actions that fit the VM's phase. Delete comes last. */
 function Actions({ vm }: { vm: Vm }) {
   return (
     <>

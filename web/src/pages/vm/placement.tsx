@@ -1,4 +1,4 @@
-// Why a VM is where it is: what each host says to it now.
+// Explains a VM's placement: whether each host could take it now.
 import type { ExplainVmResponse, Vm } from "../../api/schema";
 import { may } from "../../api/session";
 import { to } from "../../nav/route";

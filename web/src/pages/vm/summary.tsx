@@ -1,4 +1,4 @@
-// What a VM uses, what it is made of, and what happened to it last.
+// A VM's usage, configuration and latest operations.
 import type { ListOperationsResponse, Vm } from "../../api/schema";
 import { to } from "../../nav/route";
 import { text } from "../../text";
@@ -17,7 +17,7 @@ const LATELY = 5;
 export function Summary({ vm }: { vm: Vm }) {
   const spec = vm.spec ?? {};
   const filter = encodeURIComponent(`vm=${vm.name} AND project=${vm.project}`);
-  // The page keeps the cluster's latest operations only, which on a busy one are those of some minutes.
+  // The cache has only the cluster's latest operations, which on a busy cluster cover a few minutes.
   const asked = useAsked<ListOperationsResponse>(`/v1/operations?page.pageSize=${LATELY}&page.orderBy=created_at%20desc&page.filter=${filter}`, { kinds: ["operation"] });
   const lately = asked.value?.operations;
   const rules = [...Object.entries(spec.placement?.hostLabels ?? {}), ...Object.entries(spec.placement?.near ?? {}), ...Object.entries(spec.placement?.apartFrom ?? {})];

@@ -1,4 +1,4 @@
-// The parts of a VM's page. What is new to VMs gets a line here, and a file beside this one.
+// The tabs of a VM's page. A new tab needs a line here and a file in this folder.
 import type { ComponentType } from "preact";
 import { supports } from "../../act/vm";
 import type { Vm } from "../../api/schema";

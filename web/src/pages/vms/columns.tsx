@@ -11,7 +11,7 @@ import type { Facts } from "./filter";
 
 const t = text.columns;
 
-/** Where it is, or why it is nowhere. */
+/** The VM's host, or the reason why it has none. */
 function Where({ vm }: { vm: Vm }) {
   if (vm.host) return <HostName name={vm.host} />;
   return (
@@ -21,13 +21,13 @@ function Where({ vm }: { vm: Vm }) {
   );
 }
 
-/** What VMs use now, by `PROJECT/NAME`. */
+/** The current usage of VMs, by `PROJECT/NAME`. */
 export type Uses = Map<string, Sample>;
 
-/** What the hypervisor itself needs comes on top of the guest's share. */
+/** CPU usage as a share of the vCPUs. Capped at 1, because it includes the hypervisor's overhead. */
 const cpuShare = (vm: Vm, uses: Uses) => Math.min(1, (uses.get(`${vm.project}/${vm.name}`)?.cpus ?? 0) / (vm.spec?.vcpus || 1));
 
-/** The columns, with how busy each VM is where that is known. */
+/** The columns, including CPU usage. */
 export const withUse = (uses: Uses): Column<Vm>[] => [
   ...COLUMNS.slice(0, 4),
   {
@@ -58,12 +58,12 @@ export const COLUMNS: Column<Vm>[] = [
   { id: "address", name: t.address, share: 1.4, wide: true, by: ({ addresses }) => addresses?.[0] ?? "", cell: ({ addresses }) => <span title={addresses?.join(", ")}>{addresses?.[0]}</span> },
 ];
 
-/** `debian` for `debian-13`: people look for the system, and do not know each version. */
+/** `debian` for `debian-13`, so that a filter can match all versions. */
 const family = (image = "") => image.replace(/(-\d+)+$/, "");
 
 const known = new WeakMap<Vm, Facts>();
 
-/** What the filter looks at; a VM that changes is a new object, so this can be kept. */
+/** A VM's searchable data. It can be cached, because a changed VM is a new object. */
 export function facts(vm: Vm): Facts {
   const before = known.get(vm);
   if (before) return before;

@@ -1,10 +1,10 @@
-// The filter of a table, as users type it: words, `state:running`, `image:debian*`, `tier=gold`, and `!` before what must not be.
+// Table filters as users type them: words, `state:running`, `image:debian*`, `tier=gold`, and `!` to negate.
 
-/** What the filter may look at in a row. */
+/** A row's searchable data. */
 export interface Facts {
-  /** Text in lower case, in which each plain word must occur: that of all columns. */
+  /** The text of all columns in lower case. Each plain word must occur in it. */
   words: string;
-  /** What `name:value` is compared with; several values if any of them counts. */
+  /** The values for `name:value` terms. For an array, any element may match. */
   fields: Record<string, string | string[] | undefined>;
   labels?: Record<string, string>;
 }
@@ -14,7 +14,7 @@ export interface Part {
   not: boolean;
   field?: string;
   label?: string;
-  /** As typed. Any of them counts. */
+  /** The values as typed. Any of them may match. */
   values: string[];
   matches: (value: string) => boolean;
 }
@@ -41,7 +41,7 @@ export function parse(filter: string): Part[] {
     });
 }
 
-/** An unknown `name:value` is a word like any other: names may have colons. */
+/** Tests one term. `name:value` with an unknown field is treated as a plain word, because names may contain colons. */
 function holds({ field, label, values, matches }: Part, facts: Facts): boolean {
   if (label !== undefined) return label in (facts.labels ?? {}) && matches(facts.labels?.[label] ?? "");
   if (field !== undefined && field in facts.fields) return [facts.fields[field] ?? ""].flat().some(matches);
@@ -50,7 +50,7 @@ function holds({ field, label, values, matches }: Part, facts: Facts): boolean {
 
 export const passes = (parts: Part[], facts: Facts): boolean => parts.every((part) => holds(part, facts) !== part.not);
 
-/** The filter with a part put in, replaced or, if it was there already, taken out. */
+/** Adds or replaces a field's term in the filter, or removes it if it is already there. */
 export function toggle(filter: string, field: string, value: string): string {
   const others = filter.split(/\s+/).filter((part) => part && !part.startsWith(`${field}:`));
   const there = filter.split(/\s+/).includes(`${field}:${value}`);

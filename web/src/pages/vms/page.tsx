@@ -1,4 +1,4 @@
-// All VMs: filtered, sorted, live, and many at a time.
+// All VMs in a live table, with filter, sorting and bulk actions.
 import { useMemo, useState } from "preact/hooks";
 import { DEEDS, actOnMany, fits } from "../../act/vm";
 import type { ListUseResponse, ListVmsResponse, Vm } from "../../api/schema";
@@ -20,13 +20,13 @@ import { COLUMNS, facts, withUse } from "./columns";
 import { type Part, parse, passes, toggle } from "./filter";
 
 const t = text.vms;
-/** The cluster tells the usage of all VMs at once, so beyond this number only their own pages show it. */
+/** The API returns the usage of all VMs at once, so with more VMs than this the table omits it. */
 const USES_MAX = 2000;
 const id = ({ id = "" }: Vm) => id;
-/** What a part is called in the API and the CLI. */
+/** The API's name for each filter field. */
 const NAMES: Names = { name: "name", state: "phase", host: "host", project: "project", image: "spec.image" };
 
-/** Has the cluster look for what it can look for: words, and the parts that it has terms for. */
+/** Builds a server-side search from the words and the terms that the API supports. */
 function search(parts: Part[]): string {
   const words = parts.filter(({ field, label, not }) => !field && !label && !not);
   const found = terms(parts.filter((part) => !words.includes(part)), NAMES).flatMap((term) => term ?? []);
@@ -39,7 +39,7 @@ export function Vms() {
   const known = useRows(vms);
   const filter = useQuery("q");
   const parts = useMemo(() => parse(filter), [filter]);
-  // There are more than the page keeps: the cluster looks through all.
+  // If the cache does not hold all VMs, search on the server.
   const asked = useAsked<ListVmsResponse>(vms.cut && parts.length ? search(parts) : undefined, { every: 10_000 }).value?.vms;
   const rows = useMemo(() => matching(asked ?? known, parts), [known, parts, asked]);
   const selected = useMemo(() => (vms.cut && parts.length ? undefined : selector(parts, NAMES, known, rows)), [known, parts, rows]);
@@ -89,7 +89,7 @@ function Nothing({ filtered }: { filtered: boolean }) {
   );
 }
 
-/** The states that there are, with how many VMs are in each under the rest of the filter. */
+/** A button for each phase, with the number of its VMs that match the rest of the filter. */
 function States({ vms, filter }: { vms: Vm[]; filter: string }) {
   const rest = toggle(filter, "state", "");
   const counts = useMemo(() => {

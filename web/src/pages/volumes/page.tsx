@@ -1,4 +1,4 @@
-// Volumes: disks that outlive VMs, with the VM that has each.
+// All volumes, with the VM to which each is attached.
 import { attach, createVolume, deleteVolume, detach, grow } from "../../act/disk";
 import type { ListProjectsResponse, ListVolumesResponse, Volume } from "../../api/schema";
 import { may } from "../../api/session";
