@@ -1,4 +1,4 @@
-//! Which cluster, and as whom.
+//! Access files and contexts: the cluster that a command talks to, and its credential.
 
 mod known_nodes;
 
@@ -17,27 +17,27 @@ use tempfile::NamedTempFile;
 
 use crate::text::read_text;
 
-/// What is needed to talk to a cluster. `novacron init` and `novacron dev` write it.
+/// The contents of an access file. `novacron init` and `novacron dev` write one.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Access {
     /// `host:port` of some nodes' API.
     pub endpoints: Vec<String>,
     /// The cluster's certificate authority, PEM.
     pub authority: String,
-    /// The name that certificates carry.
+    /// The server name in the nodes' certificates.
     pub server_name: String,
     /// The bearer credential.
     pub bearer: String,
-    /// The project that the credential is for, if it is for one.
+    /// The credential's project; `None` for a cluster-wide credential.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub project: Option<String>,
 }
 
 impl Access {
-    /// Where `novacron init` leaves a machine's own access, for root.
+    /// The path of the access file that `novacron init` writes for root.
     pub const SYSTEM: &str = "/etc/novacron/access.json";
 
-    /// The same cluster for somebody else, with all of its nodes that are known here.
+    /// Returns this access with another credential, and with all known nodes as endpoints.
     pub(crate) fn given_to(mut self, bearer: &str, project: Option<String>) -> Access {
         let known = known_nodes::nodes(&self.server_name);
         let others = known.into_iter().filter(|node| !self.endpoints.contains(node));
@@ -47,17 +47,17 @@ impl Access {
     }
 }
 
-/// An access file that is being written. It gets its name when it is whole.
+/// An access file under a temporary name. It is renamed once it is complete.
 pub struct NewAccess {
     path: PathBuf,
     file: NamedTempFile,
 }
 
 impl NewAccess {
-    /// Makes sure that the file can be written, before there is a secret to keep in it. Only its owner can read it.
+    /// Checks that the file can be written, before its secret is created. Only the owner can read it.
     ///
     /// # Errors
-    /// When it exists already, or cannot be written.
+    /// If the file exists or cannot be written.
     pub fn prepare(path: PathBuf) -> Result<NewAccess> {
         ensure!(!path.exists(), "{} exists already; choose another name", path.display());
         let directory = path.parent().filter(|parent| !parent.as_os_str().is_empty());
@@ -66,10 +66,10 @@ impl NewAccess {
         Ok(NewAccess { path, file })
     }
 
-    /// Writes it; the answer is where it is.
+    /// Writes the file and returns its path.
     ///
     /// # Errors
-    /// When somebody else has made the file meanwhile, or the disk takes no more.
+    /// If another process has created the file meanwhile, or the write fails.
     pub fn write(mut self, access: &Access) -> Result<PathBuf> {
         writeln!(self.file, "{}", serde_json::to_string_pretty(access)?)?;
         self.file.as_file().sync_all()?;
@@ -93,15 +93,15 @@ pub struct AccessOptions {
 
 /// How long a call may take, retries included.
 const DEADLINE: Duration = Duration::from_secs(30);
-/// The same while no node knows a leader: longer than it takes to elect one.
+/// The deadline while no node knows a leader. It is longer than an election.
 const DEADLINE_WITHOUT_LEADER: Duration = Duration::from_secs(10);
-/// How long any node is waited for.
+/// The longest wait for the first response from any node.
 const SILENCE_MAX: Duration = Duration::from_secs(5);
-/// Nobody waits for less: an answer takes its time.
+/// The shortest timeout: any response takes some time.
 const LEAST: Duration = Duration::from_secs(1);
 
 impl AccessOptions {
-    /// A client that has found a node which answers, and knows all of them. `timeout` is how long the command may take.
+    /// Returns a client that has reached a node and learned all others. `timeout` is that of the whole command.
     pub(crate) async fn connect(&self, timeout: Duration) -> Result<Client> {
         let client = self.client()?;
         let timeout = timeout.max(LEAST);
@@ -109,7 +109,7 @@ impl AccessOptions {
         let access = self.read()?;
         known_nodes::keep(&access.server_name, &contact.nodes);
         if self.path()? == Path::new(Access::SYSTEM) {
-            // It is copied to other machines, which are to know all nodes. Where it cannot be written, it stays.
+            // This file is copied to other machines, so it should list all nodes. A failed write is harmless.
             let _ = name_nodes(Path::new(Access::SYSTEM), access, contact.nodes);
         }
         Ok(match contact.has_leader {
@@ -118,7 +118,7 @@ impl AccessOptions {
         })
     }
 
-    /// A client of the nodes that the access names, and of those that the cluster has named before.
+    /// Returns a client for the endpoints in the access file and the cached ones.
     pub(crate) fn client(&self) -> Result<Client> {
         let access = self.read()?;
         let mut endpoints = access.endpoints;
@@ -131,7 +131,7 @@ impl AccessOptions {
             server_name: access.server_name,
             bearer: access.bearer,
             deadline: DEADLINE,
-            // Whoever traces what this command is a part of says so there.
+            // Set by a caller that traces this command.
             traceparent: std::env::var("TRACEPARENT").ok(),
         };
         Ok(Client::new(options)?)
@@ -143,7 +143,7 @@ impl AccessOptions {
             (None, Some(name)) => contexts()?.join(format!("{name}.json")),
             (None, None) => match current()? {
                 Some(name) => contexts()?.join(format!("{name}.json")),
-                // For whoever may read it.
+                // Only if this user can read it.
                 None if std::fs::File::open(Access::SYSTEM).is_ok() => Access::SYSTEM.into(),
                 None => bail!(
                     "no cluster is selected: use --access FILE, set NOVACRON_ACCESS, or run \
@@ -154,11 +154,11 @@ impl AccessOptions {
         })
     }
 
-    /// Has the access file hold another credential.
+    /// Replaces the credential in the access file.
     pub(crate) fn replace_bearer(&self, bearer: &str, project: Option<String>) -> Result<()> {
         let path = self.path()?;
         let access = Access { bearer: bearer.to_owned(), project, ..self.read()? };
-        // For its owner alone, whoever could read it without a credential.
+        // Only the owner can read the new file, even if others could read the one without a credential.
         let written = written(&path, &access).and_then(|part| Ok(part.persist(&path)?));
         written.with_context(|| format!("cannot write {}", path.display()))?;
         Ok(())
@@ -189,13 +189,13 @@ fn local_remedy() -> String {
     )
 }
 
-/// Has an access file name these nodes, in one step: another command may read it meanwhile.
+/// Replaces the endpoints in an access file atomically: another command may be reading it.
 fn name_nodes(file: &Path, access: Access, nodes: Vec<String>) -> Result<()> {
     if nodes.is_empty() || access.endpoints == nodes {
         return Ok(());
     }
     let part = written(file, &Access { endpoints: nodes, ..access })?;
-    // For its owner alone, or for those whom somebody lets read it.
+    // Keep the file's owner, group and mode.
     if let Ok(old) = std::fs::metadata(file) {
         std::os::unix::fs::fchown(part.as_file(), Some(old.uid()), Some(old.gid()))?;
         part.as_file().set_permissions(old.permissions())?;
@@ -204,7 +204,7 @@ fn name_nodes(file: &Path, access: Access, nodes: Vec<String>) -> Result<()> {
     Ok(())
 }
 
-/// An access file that only has to get its name: that of another one.
+/// Writes and syncs a temporary file that can be renamed to `file`.
 fn written(file: &Path, access: &Access) -> Result<NamedTempFile> {
     let mut part = NamedTempFile::new_in(file.parent().context("it is a file")?)?;
     part.write_all(serde_json::to_string_pretty(access)?.as_bytes())?;
@@ -212,12 +212,12 @@ fn written(file: &Path, access: &Access) -> Result<NamedTempFile> {
     Ok(part)
 }
 
-/// Where contexts lie.
+/// Returns the directory of contexts.
 pub(crate) fn contexts() -> Result<PathBuf> {
     Ok(base()?.join("contexts"))
 }
 
-/// Where everything lies that commands keep for whoever types them.
+/// Returns the user's configuration directory.
 pub(crate) fn base() -> Result<PathBuf> {
     let base = match std::env::var_os("XDG_CONFIG_HOME") {
         Some(base) => PathBuf::from(base),
@@ -246,7 +246,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_access_file_names_the_nodes_that_there_are() {
+    fn access_file_is_updated_with_the_current_nodes() {
         let directory = tempfile::tempdir().unwrap();
         let file = directory.path().join("access.json");
         let nodes =
@@ -259,7 +259,7 @@ mod tests {
             bearer: text("b"),
             project: None,
         };
-        // Whoever may not know the nodes changes nothing.
+        // A credential that may not list nodes gets none, which changes nothing.
         for (named, expected) in [(nodes(3), Some(3)), (nodes(1), None), (Vec::new(), None)] {
             let _ = std::fs::remove_file(&file);
             name_nodes(&file, access.clone(), named).unwrap();
@@ -268,7 +268,7 @@ mod tests {
             assert_eq!(read.as_ref().map(|it| it.endpoints.clone()), expected.map(nodes));
             assert!(read.is_none_or(|it| it.bearer == "b"));
         }
-        // A group that may read it still may afterwards.
+        // The group keeps its read permission.
         std::fs::write(&file, "").unwrap();
         std::fs::set_permissions(&file, std::fs::Permissions::from_mode(0o640)).unwrap();
         name_nodes(&file, access, nodes(2)).unwrap();
@@ -276,7 +276,7 @@ mod tests {
     }
 
     #[test]
-    fn an_access_file_is_its_owners_and_replaces_none() {
+    fn new_access_file_is_private_and_overwrites_nothing() {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("alice.json");
         let access = Access {

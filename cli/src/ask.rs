@@ -1,10 +1,10 @@
 //! How commands call the API.
 
-/// Asks for all pages of a list: `$rows` of `$client::$method`.
+/// Calls `$client::$method` for every page of a list. Returns all `$rows` and the first page's revision.
 macro_rules! all_pages {
     ($session:expr, $client:path, $method:ident, $request:expr, $rows:ident) => {{
         let mut all = Vec::new();
-        // Whoever watches from there misses nothing that changes while further pages are read.
+        // A watch from the first page's revision misses no change made while later pages were read.
         let mut first = None;
         let mut request = $request;
         if $session.stale {

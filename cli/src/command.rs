@@ -144,13 +144,13 @@ impl Command {
         import.dry_run.then(|| vm::import::show(import, output))
     }
 
-    /// Whether it changes several objects, so that its answer is a list.
+    /// Whether the command accepts several objects, so that its output is a list.
     pub(crate) fn changes_many(&self) -> bool {
         matches!(self, Command::Apply(_))
             || matches!(self, Command::Vm(verb) if verb.changes_many())
     }
 
-    /// Whether Ctrl-C is not for this program alone, but for what runs in the terminal.
+    /// Whether Ctrl-C is left to the command, or to the program that it runs in the terminal.
     pub(crate) fn owns_terminal(&self) -> bool {
         matches!(
             self,

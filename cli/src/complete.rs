@@ -1,7 +1,7 @@
-//! Completion of names, behind the scripts that are made from the commands.
+//! Shell completion of object names, appended to the generated completion scripts.
 
-/// What a completion script has beside commands and options: the names of VMs, hosts and images, as the cluster has them
-/// when somebody presses Tab. Empty for shells that have none.
+/// Returns the script that completes names of VMs, hosts and images by asking the cluster. Empty for shells other than
+/// bash and zsh.
 #[must_use]
 pub fn name_completion(shell: &str) -> &'static str {
     match shell {
@@ -15,7 +15,7 @@ pub fn name_completion(shell: &str) -> &'static str {
 mod tests {
     use std::process::Command;
 
-    /// Types words at bash, with a cluster that has `NOUN-1` and `NOUN-2`.
+    /// Runs bash completion against a fake cluster that has `NOUN-1` and `NOUN-2`.
     const TYPED: &str = r#"
         novacron() { [[ "$*" == "$1 list -o name --stale --timeout 2" ]] && printf '%s-1\n%s-2\n' "$1" "$1"; }
         _novacron() { COMPREPLY=(static); }

@@ -1,4 +1,4 @@
-//! Questions before something is lost. Scripts are never asked.
+//! Asks for confirmation before data is deleted. Scripts are never asked.
 
 use std::io::{IsTerminal, Write};
 
@@ -32,7 +32,7 @@ async fn is_wanted(question: &str) -> Result<bool> {
     eprint!("{question} [y/N] ");
     std::io::stderr().flush()?;
     let (answers, answer) = oneshot::channel();
-    // A thread that nothing waits for: Ctrl-C still counts while nobody answers.
+    // A detached thread, so that Ctrl-C works while the prompt waits.
     std::thread::spawn(move || {
         let mut answer = String::new();
         let read = std::io::stdin().read_line(&mut answer);

@@ -1,27 +1,27 @@
-//! How the process ends.
+//! Exit codes.
 
 use client::Error;
 use tonic::Code;
 
-/// An end that is no failure of a call.
+/// An error of the command itself, as opposed to a failed API call.
 #[derive(Debug, thiserror::Error)]
 pub enum Exit {
-    /// What was given cannot be done as it stands.
+    /// The arguments or the input are invalid.
     #[error("{0}")]
     Usage(String),
-    /// The operation ended otherwise than asked.
+    /// The operation did not complete.
     #[error("{0}")]
     Stuck(String),
-    /// It takes longer than it may.
+    /// The timeout expired.
     #[error("{0}")]
     Timeout(String),
-    /// Nothing of that name.
+    /// No object matches.
     #[error("{0}")]
     NotFound(String),
-    /// Somebody pressed Ctrl-C; what goes on in the cluster, if anything does.
+    /// The user pressed Ctrl-C. The text lists the operations that continue, if any.
     #[error("{0}")]
     Interrupted(String),
-    /// The command has said already what went wrong; this is the exit code.
+    /// The command has printed the error already; this is the exit code.
     #[error("exit code {0}")]
     Told(u8),
 }
@@ -65,7 +65,7 @@ pub fn exit_code(error: &anyhow::Error) -> u8 {
     }
 }
 
-/// Whether nothing is left to say about an error.
+/// Whether the error has been printed already.
 #[must_use]
 pub fn is_told(error: &anyhow::Error) -> bool {
     matches!(error.downcast_ref::<Exit>(), Some(Exit::Told(_)))

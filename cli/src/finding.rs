@@ -1,4 +1,4 @@
-//! What somebody who looked found, and how it is shown.
+//! Results of diagnostic checks, and how they are printed.
 
 use anyhow::Result;
 use serde::Serialize;
@@ -8,51 +8,51 @@ use crate::{
     output::{Column, at, column, lines},
 };
 
-/// How it stands.
+/// The result of a check, from best to worst.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Verdict {
-    /// As it should be.
+    /// The check passed.
     Good,
-    /// It could not be looked at.
+    /// The check could not run.
     Skipped,
-    /// It works, and may not for long.
+    /// It works, but may fail soon.
     Warning,
-    /// It does not work, or what is promised does not hold.
+    /// It does not work, or a guarantee does not hold.
     Bad,
 }
 
-/// What was found of one thing.
+/// The result of one check, with details.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Finding {
-    /// Of what, as `disk.sync`.
+    /// The check's name, such as `disk.sync`.
     pub check: String,
-    /// How it stands.
+    /// The result.
     pub verdict: Verdict,
-    /// What was seen.
+    /// The observation, for the user.
     pub found: String,
-    /// What to do about it; empty when nothing is to be done.
+    /// The suggested fix; empty if none is needed.
     pub remedy: String,
 }
 
 impl Finding {
-    /// It is as it should be.
+    /// Returns a passed check.
     pub fn good(check: impl Into<String>, found: impl Into<String>) -> Finding {
         let (check, found) = (check.into(), found.into());
         Finding { check, verdict: Verdict::Good, found, remedy: String::new() }
     }
 
-    /// It could not be looked at, and how it could be.
+    /// Returns a check that could not run. `remedy` says how to enable it.
     pub fn skipped(check: &str, found: impl Into<String>, remedy: &str) -> Finding {
         Finding::make(check, Verdict::Skipped, found, remedy)
     }
 
-    /// It works, and may not for long.
+    /// Returns a warning.
     pub fn warning(check: &str, found: impl Into<String>, remedy: impl Into<String>) -> Finding {
         Finding::make(check, Verdict::Warning, found, remedy)
     }
 
-    /// It does not work.
+    /// Returns a failed check.
     pub fn bad(check: &str, found: impl Into<String>, remedy: impl Into<String>) -> Finding {
         Finding::make(check, Verdict::Bad, found, remedy)
     }
@@ -75,10 +75,10 @@ const COLUMNS: &[Column] = &[
     column("REMEDY", |row| lines(row, "remedy")),
 ];
 
-/// Shows findings.
+/// Prints findings.
 ///
 /// # Errors
-/// When something is bad.
+/// If any check failed.
 pub fn report(findings: &[Finding], common: &Common) -> Result<()> {
     common.output.rows(findings, COLUMNS)?;
     let bad = findings.iter().filter(|finding| finding.verdict == Verdict::Bad).count();

@@ -1,9 +1,8 @@
-//! The operator commands: `novacron NOUN VERB`. A command waits until what it asked for is so;
-//! `--async` prints the operation instead.
+//! The operator commands: `novacron NOUN VERB`. A command waits until its operation has ended; `--async` prints the
+//! operation instead.
 //!
-//! Exit codes: 0 done, 1 error, 2 wrong usage, 3 no host takes the VM or its operation is stuck,
-//! 4 not found, 5 somebody else changed it first or it exists already, 6 not allowed, 7 it takes
-//! longer than `--timeout`, 130 ended by Ctrl-C.
+//! Exit codes: 0 done, 1 error, 2 wrong usage, 3 the VM is unplaceable or its operation is stuck, 4 not found, 5
+//! changed concurrently or exists already, 6 not allowed, 7 `--timeout` expired, 130 Ctrl-C.
 #![allow(clippy::print_stdout, clippy::print_stderr, reason = "this is what speaks to people")]
 
 mod access;
@@ -67,23 +66,23 @@ pub struct Common {
 }
 
 impl Common {
-    /// A client of the cluster that is chosen.
+    /// Returns a client for the selected cluster.
     ///
     /// # Errors
-    /// When none is chosen, or its access cannot be read.
+    /// If no cluster is selected, or its access file cannot be read.
     pub fn client(&self) -> Result<Client> {
         self.access.client()
     }
 
-    /// A request to the node at an address, for what is no call of the API. It carries no credential.
+    /// Builds an HTTP request to one node, for paths outside the API. It carries no credential.
     ///
     /// # Errors
-    /// When no cluster is chosen, or the address leads nowhere.
+    /// If no cluster is selected, or the address cannot be resolved.
     pub async fn get(&self, address: &str, path: &str) -> Result<reqwest::RequestBuilder> {
         scrape::get(&self.access, address, path).await
     }
 
-    /// What each node of the cluster measures: its address, and the text, or why there is none.
+    /// Scrapes every node. Returns each one's address with its metrics or the error.
     pub async fn metrics(&self, client: &Client) -> Vec<(String, Result<String>)> {
         let asked =
             client.call(client::v1::GetClusterRequest::default(), async |channel, request| {
@@ -98,10 +97,10 @@ impl Common {
         told
     }
 
-    /// The version of the cluster's program.
+    /// Returns the version of NovaCron that the responding node runs.
     ///
     /// # Errors
-    /// When no cluster is chosen or none answers.
+    /// If no cluster is selected or no node responds.
     pub async fn cluster_version(&self) -> Result<client::v1::Version> {
         let client = self.access.connect(Duration::from_secs(self.timeout)).await?;
         let asked = client.call(client::v1::GetVersionRequest {}, async |channel, request| {
@@ -111,24 +110,24 @@ impl Common {
     }
 }
 
-/// What commands work with.
+/// The context of a command.
 struct Session {
     client: Client,
     access: AccessOptions,
-    /// The one project that the credential is for, if it is for one.
+    /// The credential's project; `None` for a cluster-wide credential.
     own_project: Option<String>,
     output: Output,
     timeout: Duration,
     no_wait: bool,
     stale: bool,
-    /// What goes on in the cluster when this command ends now.
+    /// The operations that would continue if the command ended now.
     pending: Pending,
     /// The JSON that the command prints when it ends.
     answers: Mutex<Vec<Value>>,
 }
 
 impl Session {
-    /// The project of commands that name none.
+    /// Returns the default project.
     fn project(&self) -> &str {
         self.own_project.as_deref().unwrap_or("default")
     }
@@ -138,15 +137,15 @@ impl Session {
     }
 }
 
-/// Runs a command. With `-o json` it has said itself what went wrong; see [`is_told`].
+/// Runs a command. With `-o json` it prints errors itself; see [`is_told`].
 ///
 /// # Errors
-/// What went wrong; [`exit_code`] says how the process is to end.
+/// If the command fails. [`exit_code`] maps the error to an exit code.
 pub async fn run(command: Command, common: Common) -> Result<()> {
     let is_structured = common.output.is_structured();
     let Err(error) = perform(command, common).await else { return Ok(()) };
     match error.downcast_ref::<Exit>() {
-        // Who only looked on wants no word.
+        // No operation continues, so there is nothing to print.
         Some(Exit::Interrupted(words)) if words.is_empty() => {}
         _ if is_structured => eprintln!("{}", report::failure(&error)),
         Some(Exit::Interrupted(words)) => eprintln!("\n{words}"),
@@ -156,7 +155,7 @@ pub async fn run(command: Command, common: Common) -> Result<()> {
 }
 
 async fn perform(command: Command, common: Common) -> Result<()> {
-    // Disks are unpacked and converted there. On Debian 13 /tmp is memory.
+    // Disks are unpacked and converted in temporary files, and on Debian 13 /tmp is a tmpfs.
     let large = std::path::Path::new("/var/tmp");
     if std::env::var_os("TMPDIR").is_none() && large.is_dir() {
         let _ = tempfile::env::override_temp_dir(large);
@@ -186,13 +185,13 @@ async fn perform(command: Command, common: Common) -> Result<()> {
         work.await
     } else {
         tokio::select! {
-            // The work begins first: while it reads a manifest from a pipe, Ctrl-C ends the process as ever.
+            // Poll the work first: while it blocks on a piped manifest, Ctrl-C still has its default action.
             biased;
             done = work => done,
             Ok(()) = tokio::signal::ctrl_c() => Err(Exit::Interrupted(session.pending.words()).into()),
         }
     };
-    // What was done before something failed was done.
+    // After an error, still print the results of what succeeded.
     let is_empty = session.answers().is_empty();
     if done.is_ok() || !is_empty {
         session.print_answers(changes_many)?;

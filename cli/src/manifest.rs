@@ -1,4 +1,4 @@
-//! Manifests: VMs as a file describes them, and what that means for VMs that exist.
+//! Manifests: files that describe VMs, and how they are merged with existing specs.
 
 mod field;
 mod space;
@@ -27,11 +27,11 @@ use tree::Node;
 pub(crate) struct Wanted {
     pub(crate) project: String,
     pub(crate) name: String,
-    /// What the file mentions of its spec, by the names of JSON.
+    /// The spec fields that the file sets, by their JSON names.
     fields: Map<String, Value>,
 }
 
-/// What a file wants, all of it understood. VMs without a project are of this one.
+/// Reads and validates a manifest. `project` is the default project.
 pub(crate) fn read(file: &Path, project: &str) -> Result<Vec<Wanted>> {
     let (name, bytes) = if file.as_os_str() == "-" {
         let mut bytes = Vec::new();
@@ -53,7 +53,7 @@ fn parse(bytes: &[u8], project: &str) -> Result<Vec<Wanted>, String> {
         Ok(documents) => all = wanted(&documents, project, &mut problems),
         Err(mistake) => problems.found.push(mistake),
     }
-    // What YAML says of a space that it does not know leads astray.
+    // YAML's own errors about an unusual space are misleading.
     let space = space::find(&text);
     let space = space.filter(|space| problems.found.iter().any(|it| it.line >= space.line));
     if let Some(space) = space {
@@ -66,7 +66,7 @@ fn parse(bytes: &[u8], project: &str) -> Result<Vec<Wanted>, String> {
         [] => Ok(all),
         [only] => Err(only.to_string()),
         found => {
-            /// More would scroll the first ones away.
+            /// More errors would scroll the first ones off the screen.
             const SHOWN: usize = 20;
             let mut text = format!("{} errors", found.len());
             for mistake in found.iter().take(SHOWN) {
@@ -77,7 +77,7 @@ fn parse(bytes: &[u8], project: &str) -> Result<Vec<Wanted>, String> {
     }
 }
 
-/// The VMs of all documents: one in each, or a list of them.
+/// Returns the VMs of all documents. A document has one VM or a list of them.
 fn wanted(documents: &[Node], project: &str, problems: &mut Problems) -> Vec<Wanted> {
     let (mut all, mut lines, mut count) = (Vec::new(), BTreeMap::new(), 0);
     for (index, document) in documents.iter().enumerate() {
@@ -151,23 +151,23 @@ impl Wanted {
         Some(Wanted { project, name, fields })
     }
 
-    /// Whether the file names the image it boots from.
+    /// Whether the manifest sets an image.
     pub(crate) fn has_image(&self) -> bool {
         self.fields.get("image").and_then(Value::as_str).is_some_and(|image| !image.is_empty())
     }
 
-    /// The whole spec: what the file mentions, and all else as the VM has it, or as a new one does.
+    /// Returns the full spec: the manifest's fields merged into `old`, or into the defaults for a new VM.
     pub(crate) fn spec(&self, old: Option<&v1::VmSpec>) -> Result<v1::VmSpec> {
         let mut spec = serde_json::to_value(old.unwrap_or(&vm::modest()))?;
         merge(&mut spec, &Value::Object(self.fields.clone()));
         if let (Value::Object(spec), Value::Object(modest)) =
             (&mut spec, serde_json::to_value(vm::modest())?)
         {
-            // What no VM can be without is not taken away: it has its default again.
+            // A required field that was cleared gets its default again.
             for (name, value) in modest {
                 spec.entry(name).or_insert(value);
             }
-            // The one that a file mentions stands for both.
+            // Setting one form of user data clears the other.
             for (one, other) in [("userData", "userDataBytes"), ("userDataBytes", "userData")] {
                 if self.fields.get(one).is_some_and(|data| !data.is_null())
                     && !self.fields.contains_key(other)
@@ -181,7 +181,7 @@ impl Wanted {
     }
 }
 
-/// VMs as files that `apply` takes.
+/// Formats VMs as a manifest for `apply`.
 pub(crate) fn write(vms: &[v1::Vm]) -> Result<String> {
     #[derive(Serialize)]
     struct Manifest<'a> {
@@ -190,7 +190,7 @@ pub(crate) fn write(vms: &[v1::Vm]) -> Result<String> {
         project: &'a str,
         spec: Option<&'a v1::VmSpec>,
     }
-    // Long lines are not folded: they are easier to search.
+    // Do not fold long lines: they are easier to search.
     let options = serde_saphyr::ser_options! { folded_wrap_chars: 1 << 30 };
     let texts = vms.iter().map(|vm| {
         let v1::Vm { name, project, spec, .. } = vm;
@@ -200,7 +200,7 @@ pub(crate) fn write(vms: &[v1::Vm]) -> Result<String> {
     Ok(texts.collect::<Result<Vec<_>, _>>()?.join("---\n"))
 }
 
-/// What takes away what was there.
+/// Whether a value clears its field.
 fn is_nothing(value: &Value) -> bool {
     match value {
         Value::Null => true,
@@ -210,7 +210,7 @@ fn is_nothing(value: &Value) -> bool {
     }
 }
 
-/// Puts what is mentioned over what is there: names and values one by one, all else as a whole.
+/// Merges `mentioned` into `there`: maps key by key, other values as a whole.
 fn merge(there: &mut Value, mentioned: &Value) {
     let Value::Object(fields) = mentioned else {
         *there = mentioned.clone();

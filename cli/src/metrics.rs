@@ -1,4 +1,4 @@
-//! What VMs and hosts use, now and over time.
+//! Resource usage of VMs and hosts, now and over time.
 
 use anyhow::Result;
 use clap::{Args, ValueEnum};
@@ -56,7 +56,7 @@ fn seconds(text: &str) -> Result<u32, String> {
     if seconds == 0 { Err("use a time such as 90s, 6h or 7d".to_owned()) } else { Ok(seconds) }
 }
 
-/// What is measured, as it is shown.
+/// A metric and its formatting.
 struct Measure {
     name: &'static str,
     of: fn(&v1::Sample) -> f32,
@@ -122,18 +122,18 @@ const SERIES_COLUMNS: &[Column] = &[
     column("LAST", |row| at(row, "last")),
 ];
 
-/// What was measured lies on the nodes: no majority is needed to see it.
+/// Samples are stored on the nodes, so reading them needs no quorum.
 const STALE: Option<v1::Freshness> =
     Some(v1::Freshness { min_revision: 0, max_age_ms: 0, stale: true });
 
-/// Shows what VMs use now.
+/// Shows the current usage of VMs.
 pub(crate) async fn top_vms(session: &Session, project: &str, top: &Order) -> Result<()> {
     let request = v1::ListUseRequest { project: project.to_owned(), freshness: STALE };
     let answer = call!(session, MonitoringClient<_>, list_vm_use, request).await?;
     show_top(session, answer, top, VM_COLUMNS)
 }
 
-/// Shows what hosts use now.
+/// Shows the current usage of hosts.
 pub(crate) async fn top_hosts(session: &Session, top: &Order) -> Result<()> {
     let request = v1::ListUseRequest { freshness: STALE, ..Default::default() };
     let answer = call!(session, MonitoringClient<_>, list_host_use, request).await?;
@@ -157,7 +157,7 @@ fn show_top(
     let amount = |row: &v1::Use| row.sample.as_ref().map_or(0.0, MEASURES[measure].of);
     let mut rows = answer.uses;
     rows.sort_by(|one, other| amount(other).total_cmp(&amount(one)));
-    /// Of a table.
+    /// The default limit for a table.
     const ROWS: usize = 20;
     let is_table = matches!(session.output.format, Format::Table | Format::Wide);
     rows.truncate(top.limit.unwrap_or(if is_table { ROWS } else { usize::MAX }));
@@ -165,7 +165,7 @@ fn show_top(
     session.output.rows(&rows, columns)
 }
 
-/// Shows what a VM used over time.
+/// Shows a VM's usage over time.
 pub(crate) async fn of_vm(
     session: &Session,
     project: Project,
@@ -183,7 +183,7 @@ pub(crate) async fn of_vm(
     show_series(session, &series, window.since)
 }
 
-/// Shows what a host used over time.
+/// Shows a host's usage over time.
 pub(crate) async fn of_host(session: &Session, host: String, window: &Window) -> Result<()> {
     let request = v1::GetHostMetricsRequest {
         host,
@@ -204,10 +204,10 @@ fn show_series(session: &Session, series: &v1::Series, since_s: u32) -> Result<(
     session.output.rows(&rows, SERIES_COLUMNS)
 }
 
-/// A row for each measure.
+/// Returns a row for each metric.
 #[expect(clippy::cast_precision_loss, reason = "there are few")]
 fn lines(series: &v1::Series, since_s: u32) -> Vec<Value> {
-    /// A value is measured so much later, at most, than its time ends.
+    /// The longest delay of a sample after the end of its interval.
     const LATE_S: u64 = 30;
     let new_s = series.until.saturating_sub(u64::from(series.step_seconds) + LATE_S);
     let is_new = |sample: &v1::Sample| sample.at >= new_s;
@@ -228,10 +228,10 @@ fn lines(series: &v1::Series, since_s: u32) -> Vec<Value> {
     rows.collect()
 }
 
-/// Characters of a line.
+/// The width of a sparkline, in characters.
 const WIDTH: u64 = 40;
 
-/// A line of bars; where nothing was measured there is none.
+/// Returns a sparkline, with gaps where there are no samples.
 #[expect(
     clippy::cast_possible_truncation,
     clippy::cast_sign_loss,
@@ -243,9 +243,9 @@ fn spark(series: &v1::Series, of: fn(&v1::Sample) -> f32, since_s: u32) -> Strin
     let samples = &series.samples;
     let step_s = u64::from(series.step_seconds).max(1);
     let since_s = u64::from(since_s);
-    // As many steps as it takes, and no fewer than one.
+    // Each bar covers a whole number of steps.
     let each_s = since_s.div_ceil(WIDTH).next_multiple_of(step_s);
-    // The newest value may be on its way.
+    // The newest sample may not have arrived yet.
     let end_s = series.until.saturating_sub(step_s);
     let most = samples.iter().map(of).fold(0.0, f32::max);
     let bar = |back: u64| {
@@ -275,7 +275,7 @@ mod tests {
     #[test]
     fn a_line_has_a_bar_for_each_time_and_gaps() {
         let sample = |at: u64, cpus: f32| v1::Sample { at, cpus, ..Default::default() };
-        // A bar for each ten seconds: it rises, nothing for ten of them, then a half.
+        // A bar for every ten seconds: a ramp, a gap of ten bars, then half height.
         let rising = (1..=15_u16).map(|n| sample(u64::from(n) * 10, f32::from(n)));
         let rest = (26..=40).map(|n| sample(n * 10, 7.5));
         let samples: Vec<v1::Sample> = rising.chain(rest).collect();
@@ -283,7 +283,7 @@ mod tests {
         let line = spark(&series, |sample| sample.cpus, 400);
         assert_eq!(line, "▁▂▂▃▃▄▄▅▅▆▆▇▇██          ▅▅▅▅▅▅▅▅▅▅▅▅▅▅▅");
         assert_eq!(spark(&v1::Series::default(), |sample| sample.cpus, 400).trim(), "");
-        // Bars are never shorter than what was measured, and end now: it stopped 100 s ago.
+        // A bar is never shorter than a step, and the line ends now. These samples stopped 100 s ago.
         let few: Vec<v1::Sample> = (1..=20).map(|n| sample(n * 10, 1.0)).collect();
         let series =
             v1::Series { samples: few, step_seconds: 10, until: 310, ..Default::default() };

@@ -1,4 +1,4 @@
-//! How results are shown: one table of columns per noun serves every format.
+//! Prints results. Each resource has one list of columns, which serves every format.
 
 use anyhow::{Context, Result};
 use clap::{Args, ValueEnum};
@@ -43,7 +43,7 @@ pub enum Format {
     Manifest,
 }
 
-/// A column: its head, whether only `wide` shows it, and what stands in it.
+/// A column: its header, whether only `-o wide` shows it, and how a cell is formatted.
 #[derive(Clone, Copy)]
 pub(crate) struct Column {
     pub(crate) head: &'static str,
@@ -51,17 +51,17 @@ pub(crate) struct Column {
     pub(crate) cell: fn(&Value) -> String,
 }
 
-/// A column of every table format.
+/// Returns a column that every table format shows.
 pub(crate) const fn column(head: &'static str, cell: fn(&Value) -> String) -> Column {
     Column { head, wide: false, cell }
 }
 
-/// A column of `wide` alone.
+/// Returns a column that `-o wide` shows, but not the default table.
 pub(crate) const fn wide(head: &'static str, cell: fn(&Value) -> String) -> Column {
     Column { head, wide: true, cell }
 }
 
-/// What stands at a path such as `spec.vcpus`; `-` for nothing.
+/// Returns the value at a path such as `spec.vcpus`; `-` if it is missing or empty.
 pub(crate) fn at(row: &Value, path: &str) -> String {
     let mut value = row;
     for step in path.split('.') {
@@ -74,17 +74,17 @@ pub(crate) fn at(row: &Value, path: &str) -> String {
     }
 }
 
-/// A line of text that others have written, without what a terminal would take for orders.
+/// Makes untrusted text a single line without control characters, which a terminal would interpret.
 pub(crate) fn plain(text: &str) -> String {
     text.replace(['\n', '\t'], " ").replace(char::is_control, "\u{fffd}")
 }
 
-/// The same of several lines.
+/// Returns a field with each of its lines passed through [`plain`].
 pub(crate) fn lines(row: &Value, path: &str) -> String {
     row[path].as_str().unwrap_or_default().lines().map(plain).collect::<Vec<_>>().join("\n")
 }
 
-/// A number that JSON leaves out when it is 0.
+/// Returns a number; `0` if it is missing, since JSON omits zeros.
 pub(crate) fn number(row: &Value, path: &str) -> String {
     match at(row, path).as_str() {
         "-" => "0".to_owned(),
@@ -92,18 +92,18 @@ pub(crate) fn number(row: &Value, path: &str) -> String {
     }
 }
 
-/// A number of bytes, as people read it. JSON carries it as text.
+/// Formats a number of bytes with a unit. JSON has it as a string.
 pub(crate) fn bytes(row: &Value, path: &str) -> String {
     indicatif::BinaryBytes(number(row, path).parse().unwrap_or(0)).to_string()
 }
 
-/// An amount of MiB, as people read it; `-` where it is not known.
+/// Formats a number of MiB with a unit; `-` if it is unknown.
 pub(crate) fn mib(row: &Value, path: &str) -> String {
     let mib = at(row, path).parse::<u64>();
     mib.map_or_else(|_| "-".to_owned(), |mib| indicatif::BinaryBytes(mib << 20).to_string())
 }
 
-/// Labels as people give them; `-` for none.
+/// Formats labels as `key=value,…`; `-` for none.
 pub(crate) fn labels(row: &Value) -> String {
     let all = row["labels"].as_object().into_iter().flatten();
     let all = all.map(|(label, value)| format!("{label}={}", value.as_str().unwrap_or_default()));
@@ -113,7 +113,7 @@ pub(crate) fn labels(row: &Value) -> String {
     }
 }
 
-/// The texts of a list; `-` for none.
+/// Joins a list of strings; `-` for none.
 pub(crate) fn list(row: &Value, path: &str) -> String {
     let texts = row[path].as_array().into_iter().flatten().filter_map(Value::as_str);
     match plain(&texts.collect::<Vec<_>>().join(",")).as_str() {
@@ -123,7 +123,7 @@ pub(crate) fn list(row: &Value, path: &str) -> String {
 }
 
 impl Output {
-    /// The same for rows that come one after the other: an object is a line, and the columns' names come once.
+    /// Returns the options for streaming: one object per line, and the header only the first time.
     pub(crate) fn one_by_one(&self, is_first: bool) -> Output {
         let format = if self.is_structured() { Format::Ndjson } else { self.format };
         let no_headers = self.no_headers || !is_first;
@@ -159,7 +159,7 @@ impl Output {
         Ok(())
     }
 
-    /// The formats that have lines for rows.
+    /// Prints the line-based formats.
     fn lines(&self, rows: &[Value], columns: &[Column]) -> Result<()> {
         match self.format {
             Format::Name => rows.iter().for_each(|row| println!("{}", name(row))),
@@ -186,7 +186,7 @@ impl Output {
         Ok(())
     }
 
-    /// The columns that are asked for.
+    /// Returns the columns that the format and `--columns` select.
     fn shown<'a>(&self, columns: &'a [Column]) -> Result<Vec<&'a Column>> {
         if self.columns.is_empty() {
             let all = matches!(self.format, Format::Wide | Format::Csv);
@@ -218,7 +218,7 @@ impl Output {
     }
 }
 
-/// A cell that a spreadsheet takes for text, and not for a formula that somebody has put into a label.
+/// Escapes a cell that a spreadsheet would run as a formula. Any user could put one into a label.
 fn as_text(cell: String) -> String {
     let is_plain = cell == "-" || cell.parse::<f64>().is_ok();
     match cell.starts_with(['=', '+', '-', '@']) && !is_plain {
@@ -244,7 +244,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_spreadsheet_is_given_no_formulas() {
+    fn formulas_are_escaped_in_csv() {
         for (cell, expected) in [
             ("=HYPERLINK(\"x\")", "'=HYPERLINK(\"x\")"),
             ("@SUM(A1)", "'@SUM(A1)"),
@@ -257,7 +257,7 @@ mod tests {
     }
 
     #[test]
-    fn a_terminal_is_given_no_orders() {
+    fn control_characters_are_replaced() {
         let row = serde_json::json!({
             "owner": "a\u{1b}]52;c;eA==\u{7}b",
             "labels": {"team": "x\ny"},

@@ -1,4 +1,4 @@
-//! Prices of rented machines: `0.10/h`, or `72/month`. They are exact, so that a limit is one.
+//! Prices of rented machines: `0.10/h`, or `72/month`. They are integers, so that limits are exact.
 
 use domain::rental::per_hour;
 use serde_json::Value;
@@ -8,13 +8,13 @@ use crate::output::number;
 /// The hours of a month, as clouds count them.
 const MONTH_HOURS: u64 = 730;
 
-/// Reads a price in the cluster's currency; the answer is in millionths per hour, and more than 0.
+/// Parses a price in the cluster's currency. Returns millionths per hour, more than 0.
 pub(crate) fn parse(text: &str) -> Result<u64, String> {
     let wrong = "use an amount per hour or month, such as 0.10/h or 72/month";
     read(text).filter(|micros| *micros > 0).ok_or_else(|| wrong.to_owned())
 }
 
-/// The same, or 0 for `none`.
+/// Like [`parse`], but returns 0 for `none`.
 pub(crate) fn parse_or_none(text: &str) -> Result<u64, String> {
     match text {
         "none" => Ok(0),
@@ -22,7 +22,7 @@ pub(crate) fn parse_or_none(text: &str) -> Result<u64, String> {
     }
 }
 
-/// Reads what a US dollar costs; the answer is in millionths.
+/// Parses the price of a US dollar. Returns millionths.
 pub(crate) fn parse_rate(text: &str) -> Result<u64, String> {
     amount(text).ok_or_else(|| "use an amount such as 0.92".to_owned())
 }
@@ -37,10 +37,10 @@ fn read(text: &str) -> Option<u64> {
     Some(amount(text)? / hours)
 }
 
-/// Reads an amount with up to six decimals; the answer is in millionths.
+/// Parses an amount with up to six decimals. Returns millionths.
 fn amount(text: &str) -> Option<u64> {
     let (whole, part) = text.trim().split_once('.').unwrap_or((text.trim(), "0"));
-    // A sign is a number to `parse`, but no price.
+    // `str::parse` would accept a sign.
     let is_number = |text: &str| !text.is_empty() && text.bytes().all(|b| b.is_ascii_digit());
     if !is_number(whole) || !is_number(part) || part.len() > 6 {
         return None;
@@ -50,18 +50,18 @@ fn amount(text: &str) -> Option<u64> {
     whole.checked_mul(1_000_000)?.checked_add(part)
 }
 
-/// A price for people, by the hour and by the month: `0.1008/h (73.58/month)`.
+/// Formats a price per hour and per month: `0.1008/h (73.58/month)`.
 pub(crate) fn both(micros: u64) -> String {
     format!("{} ({}/month)", per_hour(micros), per_month(micros))
 }
 
-/// What a price comes to in a month, to the cent.
+/// Formats the price per month, rounded to cents.
 pub(crate) fn per_month(micros: u64) -> String {
     let cents = micros.saturating_mul(MONTH_HOURS).saturating_add(5_000) / 10_000;
     format!("{}.{:02}", cents / 100, cents % 100)
 }
 
-/// The price that stands in a row; `-` for none.
+/// Formats the price at a path of a row; `-` for none.
 pub(crate) fn at(row: &Value, path: &str) -> String {
     match number(row, path).parse() {
         Ok(0) | Err(_) => "-".to_owned(),
@@ -69,7 +69,7 @@ pub(crate) fn at(row: &Value, path: &str) -> String {
     }
 }
 
-/// What a row's spot machine costs less than an ordinary one; `-` if it has none, or that is not known.
+/// Formats the savings of a row's spot machine over an ordinary one; `-` if there are none or they are unknown.
 pub(crate) fn saved(row: &Value) -> String {
     let price = |path| number(row, path).parse::<u64>().unwrap_or(0);
     let ordinary = price("rental.ordinaryPriceMicrosPerHour");
@@ -92,7 +92,7 @@ mod tests {
             ("2/h", Some(2_000_000)),
             ("0.000001/h", Some(1)),
             ("73/month", Some(100_000)),
-            // Rounded down, so that no machine costs more than was said.
+            // Rounded down, so that no machine costs more than the limit.
             ("72/month", Some(98_630)),
             ("0.0000001/h", None),
             ("0/h", None),

@@ -1,4 +1,4 @@
-//! Waiting, with something to look at.
+//! Waits for operations and transfers, and shows their progress.
 
 use std::{
     collections::BTreeMap,
@@ -14,11 +14,11 @@ use serde_json::Value;
 
 use crate::{Session, exit::Exit, output::plain};
 
-/// Bytes that are on their way.
+/// The progress bar of a transfer.
 pub(crate) struct Transfer(ProgressBar);
 
 impl Transfer {
-    /// Shows how far it is; of `bytes` in all, if that is known.
+    /// Shows the bar. `bytes` is the total, if it is known.
     pub(crate) fn start(what: &str, bytes: Option<u64>) -> Transfer {
         const KNOWN: &str = "{msg} {bar:30} {bytes} of {total_bytes}, {bytes_per_sec}, {eta}";
         const UNKNOWN: &str = "{msg} {bytes}, {bytes_per_sec}";
@@ -42,7 +42,7 @@ impl Drop for Transfer {
     }
 }
 
-/// What the cluster works on for this command: a line for each operation, by its id.
+/// This command's unfinished operations: a message for each, by id.
 #[derive(Default)]
 pub(crate) struct Pending(Mutex<BTreeMap<String, String>>);
 
@@ -51,7 +51,7 @@ impl Pending {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// An operation goes on, and would without this command. `line` says what, and how it is followed or ended.
+    /// Records an operation that would outlive this command. `line` describes it, and how to follow or cancel it.
     pub(crate) fn add(&self, operation: &str, line: String) {
         if !operation.is_empty() {
             self.lines().insert(operation.to_owned(), line);
@@ -62,9 +62,9 @@ impl Pending {
         self.lines().remove(operation);
     }
 
-    /// What somebody wants to know who does not wait any longer; empty when nothing goes on.
+    /// Lists the operations that continue after the command has ended early; empty if there are none.
     pub(crate) fn words(&self) -> String {
-        /// Lines that are read by people.
+        /// The most operations to list.
         const LINES_MAX: usize = 10;
         let lines = self.lines();
         let mut words: Vec<String> = lines.values().take(LINES_MAX).cloned().collect();
@@ -75,12 +75,12 @@ impl Pending {
     }
 }
 
-/// The object and what is done with it, of a text such as `VM web created`.
+/// Splits a text such as `VM web created` into object and verb.
 fn deed(what: &str) -> (&str, &str) {
     what.rsplit_once(' ').unwrap_or((what, "done"))
 }
 
-/// What to tell of an operation that nobody waits for any longer.
+/// Returns the message for an operation that continues after the command has ended.
 pub(crate) fn goes_on(what: &str, why: &str, operation: &str) -> String {
     let (object, done) = deed(what);
     format!(
@@ -89,7 +89,7 @@ pub(crate) fn goes_on(what: &str, why: &str, operation: &str) -> String {
     )
 }
 
-/// What to tell of an operation that ended otherwise than asked.
+/// Returns the message for an operation that was rolled back or is stuck.
 fn failed(what: &str, ended: &v1::Operation) -> String {
     let (object, done) = deed(what);
     let why = match ended.message.as_str() {
@@ -114,14 +114,14 @@ fn failed(what: &str, ended: &v1::Operation) -> String {
 }
 
 impl Session {
-    /// Waits until what was accepted is done; with `--async`, prints the operation. Says what was done.
+    /// Waits for the outcome's operation and prints the result. With `--async`, prints the operation instead.
     pub(crate) async fn settle(&self, what: &str, outcome: Option<v1::Outcome>) -> Result<()> {
         let outcome = outcome.unwrap_or_default();
         let answer = serde_json::to_value(&outcome)?;
         self.settle_with(what, &outcome, answer).await
     }
 
-    /// The same of a VM. Programs are given its name too: a command may be about several.
+    /// Like `settle`, but structured output also has the VM's name, since a command may change several.
     pub(crate) async fn settle_vm(
         &self,
         name: &str,
@@ -148,7 +148,7 @@ impl Session {
             return self.tell(what, answer);
         }
         let (text, ended) = self.watch_operation(what, &outcome.operation).await?;
-        // Whoever gave an id learns the name.
+        // Report the name even if the user gave an id.
         if !ended.vm.is_empty() {
             answer["name"] = ended.vm.into();
         }
@@ -158,7 +158,7 @@ impl Session {
         self.tell(&text, answer)
     }
 
-    /// With `--async`: the operation, which nobody waits for.
+    /// Prints the operation for `--async`.
     pub(crate) fn accepted(&self, operation: &str, answer: impl Serialize) -> Result<()> {
         if self.output.is_structured() {
             return self.tell("", answer);
@@ -167,19 +167,19 @@ impl Session {
         Ok(())
     }
 
-    /// Waits for one operation, and says how it ended.
+    /// Waits for an operation and prints its result.
     pub(crate) async fn await_operation(&self, what: &str, operation: &str) -> Result<()> {
         let (text, ended) = self.watch_operation(what, operation).await?;
         self.tell(&text, ended)
     }
 
-    /// Waits for one operation; the answer is what to say of it, and the operation as it ended.
+    /// Waits for an operation. Returns the message to print and the finished operation.
     pub(crate) async fn watch_operation(
         &self,
         what: &str,
         operation: &str,
     ) -> Result<(String, v1::Operation)> {
-        /// Beyond the timeout, for the last answer.
+        /// Extra time after the timeout, for the last response.
         const GRACE: Duration = Duration::from_secs(2);
         let begun = std::time::Instant::now();
         let bar = ProgressBar::new_spinner();
@@ -192,7 +192,7 @@ impl Session {
             last.message = plain(&last.message);
             self.pending.add(operation, goes_on(what, why(&last), operation));
         });
-        // A call to nodes that do not answer lasts longer than that.
+        // A call to unreachable nodes would outlast the timeout.
         let ended = tokio::time::timeout(self.timeout.saturating_add(GRACE), ended)
             .await
             .unwrap_or_else(|_| Err(Error::Timeout(operation.to_owned())));
@@ -222,7 +222,7 @@ impl Session {
     }
 }
 
-/// Where an operation stands, in a line.
+/// Describes an operation's progress in one line.
 fn stage(seen: &v1::Operation) -> String {
     let mut text = seen.status.clone();
     if !seen.step.is_empty() && seen.status == "running" {
@@ -247,7 +247,7 @@ fn stage(seen: &v1::Operation) -> String {
     if seen.message.is_empty() { text } else { format!("{text}: {}", plain(&seen.message)) }
 }
 
-/// What holds an operation up, or how far it is.
+/// Returns the operation's message, or else its status.
 fn why(last: &v1::Operation) -> &str {
     match (last.message.as_str(), last.status.as_str()) {
         ("", "") => "accepted",
@@ -256,7 +256,7 @@ fn why(last: &v1::Operation) -> &str {
     }
 }
 
-/// The end of a wait that took too long. An operation that is queued and says why has no host.
+/// Returns the error for an expired timeout. A queued operation with a message is unplaceable, and counts as stuck.
 fn not_yet(what: &str, operation: &str, last: &v1::Operation) -> Exit {
     let text = goes_on(what, why(last), operation);
     if last.status == "queued" && !last.ready && !last.message.is_empty() {
@@ -271,7 +271,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_was_not_done_is_told() {
+    fn failed_operations_are_explained() {
         let check = |status: &str, message: &str, expected: &str| {
             let [id, status, message] = ["7", status, message].map(str::to_owned);
             let ended = v1::Operation { id, status, message, ..Default::default() };
@@ -291,7 +291,7 @@ mod tests {
     }
 
     #[test]
-    fn who_leaves_is_told_what_goes_on() {
+    fn at_most_ten_pending_operations_are_listed() {
         let check = |operations: usize, expected: usize| {
             let pending = Pending::default();
             for number in 0..operations {

@@ -1,5 +1,4 @@
-//! What scripts are given: with `-o json` a command that changes something answers with an object, and what goes wrong
-//! is an object too.
+//! Output for scripts. With `-o json`, the results of changes and errors are objects.
 
 use anyhow::{Error, Result};
 use serde::Serialize;
@@ -12,14 +11,14 @@ use crate::{
 };
 
 impl Output {
-    /// Whether programs read it, and not people.
+    /// Whether the format is meant for programs.
     pub(crate) fn is_structured(&self) -> bool {
         matches!(self.format, Format::Json | Format::Ndjson | Format::Yaml)
     }
 }
 
 impl Session {
-    /// Says what was done: to people on standard error, to programs as an object at the end.
+    /// Reports a result: as text on standard error or, in structured formats, as an object when the command ends.
     pub(crate) fn tell(&self, text: &str, answer: impl Serialize) -> Result<()> {
         if self.output.is_structured() {
             let answer = serde_json::to_value(answer)?;
@@ -41,7 +40,7 @@ impl Session {
     }
 }
 
-/// What went wrong, for programs. The fields stay as they are.
+/// Returns an error as JSON. Its fields are stable.
 pub(crate) fn failure(error: &Error) -> Value {
     let refused = error.downcast_ref::<client::Error>();
     let violations = refused.map(client::Error::violations).unwrap_or_default();
@@ -67,7 +66,7 @@ pub fn reason_in_brackets(error: &Error) -> String {
     }
 }
 
-/// The API's own reason where there is one.
+/// Returns the API's reason if there is one, else the CLI's own.
 fn reason(error: &Error, refused: Option<&client::Error>) -> String {
     let own = match (error.downcast_ref::<Exit>(), refused) {
         (Some(exit), _) => exit.reason(),

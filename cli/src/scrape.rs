@@ -1,4 +1,4 @@
-//! What is asked of one node by its address and is no call of the API: its metrics, websockets.
+//! HTTP requests to a single node, outside the API: metrics and websockets.
 
 use std::time::Duration;
 
@@ -10,15 +10,15 @@ use crate::AccessOptions;
 
 const PATIENCE: Duration = Duration::from_secs(10);
 
-/// A request to the node at an address, without a credential. Its certificate carries the cluster's name, whatever address
-/// leads there.
+/// Builds a request to a node, without a credential. The node's certificate has the cluster's server name, whatever its
+/// address.
 pub(crate) async fn get(
     access: &AccessOptions,
     address: &str,
     path: &str,
 ) -> Result<RequestBuilder> {
     let access = access.read()?;
-    // Another part of the program may have chosen it before; it is the same one.
+    // Fails if the provider is installed already, which is harmless.
     let _ = rustls::crypto::ring::default_provider().install_default();
     let authority = reqwest::Certificate::from_pem(access.authority.as_bytes())?;
     let found = lookup_host(address).await.with_context(|| format!("cannot find {address}"))?;
@@ -34,7 +34,7 @@ pub(crate) async fn get(
     Ok(client.get(format!("https://{}:{port}{path}", access.server_name)))
 }
 
-/// The metrics of the node at an address, in Prometheus' text form.
+/// Fetches a node's metrics in Prometheus' text format.
 pub(crate) async fn metrics(access: &AccessOptions, address: &str) -> Result<String> {
     let asked = get(access, address, "/metrics").await?;
     let asked = asked.timeout(PATIENCE).bearer_auth(access.read()?.bearer);

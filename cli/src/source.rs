@@ -1,4 +1,4 @@
-//! Files of images as people have them: here or on the web, packed or not, and not always what they are said to be.
+//! Prepares an image's files for upload: downloads, verifies, unpacks and converts them.
 
 pub(crate) mod catalogue;
 pub(crate) mod checksum;
@@ -24,23 +24,23 @@ use tempfile::NamedTempFile;
 use crate::progress::Transfer;
 use checksum::{Hashers, Kind, Sum, WrongSum, last_step};
 
-/// A file that is to be part of an image.
+/// The source of one file of an image.
 pub(crate) struct Source {
-    /// What it is; none for a disk in whichever format.
+    /// Its role in the image; `None` for a disk in any format.
     pub(crate) part: Option<Part>,
-    /// Where it is: a path or an address.
+    /// A path or URL.
     pub(crate) from: String,
-    /// Which disk, of an archive with several.
+    /// The disk to take from an archive with several.
     pub(crate) member: Option<String>,
-    /// Whether a raw disk is made qcow2 if that can be done here: what is zero in it need not travel.
+    /// Whether to convert a raw disk to qcow2 if possible, so that its zeros are not uploaded.
     pub(crate) shrink: bool,
 }
 
-/// The same, on this machine and looked at.
+/// A checked local file, ready for upload.
 pub(crate) struct Local {
     pub(crate) part: Part,
     pub(crate) upload: Upload,
-    /// What was downloaded, unpacked or converted goes when this does.
+    /// The downloaded, unpacked or converted file, which is deleted on drop.
     _made: Option<NamedTempFile>,
 }
 
@@ -49,16 +49,16 @@ pub(crate) fn is_address(from: &str) -> bool {
 }
 
 impl Source {
-    /// A file that is taken as it is, if nodes take it.
+    /// Returns a source that is converted only if nodes do not accept its format.
     pub(crate) const fn new(part: Option<Part>, from: String) -> Source {
         Source { part, from, member: None, shrink: false }
     }
 
-    /// Brings it here, proves that it is what was published, unpacks it and looks whether it is what it is said to be.
+    /// Downloads the file if necessary, verifies its checksum, unpacks it, and checks its format.
     pub(crate) async fn get(self, sum: Option<Sum>) -> Result<Local> {
         let download =
             if is_address(&self.from) { Some(download::to_file(&self.from).await?) } else { None };
-        // After Ctrl-C it is gone. Then the work ends, so that its temporary files go too.
+        // Ctrl-C drops this. The blocking task then stops, and deletes its temporary files.
         let caller = Arc::new(());
         let waits = Arc::downgrade(&caller);
         let local =
@@ -131,7 +131,7 @@ impl Source {
     }
 }
 
-/// An error once nobody waits for the work any more.
+/// Fails once the caller has been cancelled.
 fn expect_caller(waits: &Weak<()>) -> std::io::Result<()> {
     match waits.strong_count() {
         0 => Err(std::io::Error::other("nobody waits for it any more")),
@@ -151,7 +151,7 @@ fn hash(file: &mut File, wants_sha512: bool, waits: &Weak<()>) -> std::io::Resul
     }
 }
 
-/// How a file begins; it is read from its beginning afterwards.
+/// Reads the start of a file, and rewinds it.
 fn head(file: &mut File) -> std::io::Result<Vec<u8>> {
     let mut head = Vec::new();
     file.rewind()?;

@@ -130,7 +130,7 @@ struct RentFlags {
     spot: Option<bool>,
 }
 
-/// `key=value`, once and again.
+/// Parses labels of the form `key=value`.
 pub(crate) fn read_labels<M: Extend<(String, String)>>(
     texts: &[String],
     into: &mut M,
@@ -142,7 +142,7 @@ pub(crate) fn read_labels<M: Extend<(String, String)>>(
     Ok(())
 }
 
-/// `key=value` gives a label and `key-` takes it away, once and again.
+/// Applies changes to labels: `key=value` sets one, and `key-` removes it.
 fn change_labels(texts: &[String], labels: &mut BTreeMap<String, String>) -> Result<()> {
     for text in texts {
         if let Some((key, value)) = text.split_once('=') {
@@ -155,7 +155,7 @@ fn change_labels(texts: &[String], labels: &mut BTreeMap<String, String>) -> Res
     Ok(())
 }
 
-/// `512`, `512M`, `1.5G`, `2GiB` or `1T`.
+/// Parses `512`, `512M`, `1.5G`, `2GiB` or `1T` into MiB.
 pub(crate) fn parse_mib(text: &str) -> Result<u32, String> {
     let text = text.trim().to_lowercase();
     let text = text.trim_end_matches('b').trim_end_matches('i');
@@ -165,7 +165,7 @@ pub(crate) fn parse_mib(text: &str) -> Result<u32, String> {
     whole(number, mib).ok_or_else(|| "use a whole number of MiB, or 2G".to_owned())
 }
 
-/// A number times a factor, such as 2 for `2.0`; nothing if that is not whole, or too large.
+/// Parses a number and multiplies it by `factor`; `None` if the product is not a whole number that fits.
 pub(crate) fn whole(text: &str, factor: f64) -> Option<u32> {
     let number = text.trim().parse::<f64>().ok()? * factor;
     // Only a whole number is printed without a point.
@@ -212,7 +212,7 @@ impl RentFlags {
 }
 
 impl SpecFlags {
-    /// Puts the flags into a spec.
+    /// Applies the flags to a spec.
     pub(crate) fn put_into(self, spec: &mut v1::VmSpec) -> Result<()> {
         set(&mut spec.vcpus, self.vcpus);
         set(&mut spec.memory_mib, self.memory);
@@ -280,7 +280,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_given_can_be_taken_away() {
+    fn flags_can_clear_fields() {
         let labels = |key: &str| BTreeMap::from([(key.to_owned(), "x".to_owned())]);
         let old = v1::VmSpec {
             nics: vec![v1::Nic { network: "nat".to_owned() }],
@@ -333,7 +333,7 @@ mod tests {
     }
 
     #[test]
-    fn sizes_are_read_as_people_write_them() {
+    fn sizes_are_parsed_with_and_without_units() {
         let table = [
             ("512", Some(512)),
             ("512M", Some(512)),

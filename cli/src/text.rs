@@ -1,20 +1,20 @@
-//! Text in the files that people bring, whatever program has saved them.
+//! Decodes users' text files, whichever editor saved them.
 
 use std::{io, path::Path};
 
-/// The text of a file. Notepad and PowerShell write UTF-16 too, and begin with a byte-order mark.
+/// Reads a text file. Also accepts UTF-16 and byte-order marks, which Notepad and PowerShell write.
 ///
 /// # Errors
-/// When the file cannot be read, or is no text.
+/// If the file cannot be read or is not text.
 pub fn read_text(path: &Path) -> io::Result<String> {
     let not_text = || io::Error::new(io::ErrorKind::InvalidData, NOT_TEXT);
     decode(&std::fs::read(path)?).ok_or_else(not_text)
 }
 
-/// What is wrong with a file that [`decode`] does not understand.
+/// The error message for a file that [`decode`] rejects.
 pub(crate) const NOT_TEXT: &str = "the file is not UTF-8 text; save it as UTF-8";
 
-/// The text without its byte-order mark; nothing if it is neither UTF-8 nor marked as UTF-16.
+/// Decodes text and drops its byte-order mark; `None` if it is neither UTF-8 nor marked as UTF-16.
 pub(crate) fn decode(bytes: &[u8]) -> Option<String> {
     if let Some(bytes) = bytes.strip_prefix(b"\xff\xfe") {
         return utf16(bytes, u16::from_le_bytes);

@@ -1,8 +1,8 @@
-//! Times as people type them.
+//! Parses and formats times and durations.
 
 use jiff::{Timestamp, ZonedDateTime, civil::DateTime};
 
-/// A length of time, seconds: `90`, `90s`, `10m`, `6h`, `7d` or `2w`.
+/// Parses a duration into seconds: `90`, `90s`, `10m`, `6h`, `7d` or `2w`.
 pub(crate) fn seconds(text: &str) -> Result<u32, String> {
     let unit = text.chars().last().unwrap_or_default();
     let each = match unit {
@@ -19,7 +19,7 @@ pub(crate) fn seconds(text: &str) -> Result<u32, String> {
 
 const WRONG: &str = "use a time such as 90s, 6h or 7d";
 
-/// From when on.
+/// The start of a range of events.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Since {
     /// After this revision.
@@ -51,7 +51,7 @@ fn since_at(text: &str, now: &ZonedDateTime) -> Result<Since, String> {
     })
 }
 
-/// A time of the API as the clock on the wall has it; as it is, if it is none.
+/// Formats an API timestamp in local time. Other text is returned unchanged.
 pub(crate) fn local(text: &str) -> String {
     let Ok(time) = text.parse::<Timestamp>() else { return text.to_owned() };
     time.to_zoned_datetime(jiff::tz::TimeZone::system()).strftime("%Y-%m-%d %H:%M:%S").to_string()
@@ -62,7 +62,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn times_are_read_as_people_type_them() {
+    fn times_are_parsed_in_common_formats() {
         let now: ZonedDateTime = "2026-12-20T12:00:00+02:00[+02:00]".parse().unwrap();
         let check = |text: &str, expected: Option<&str>| {
             let expected = expected.map(|time| Since::Time(time.parse().unwrap()));

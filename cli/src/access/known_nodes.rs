@@ -1,5 +1,5 @@
-//! The nodes of each cluster that was asked, as it named them itself: an access file may name one alone, and that one
-//! may be gone.
+//! Caches the nodes that each cluster has reported. An access file may list only one node, which may be down or
+//! removed.
 
 use std::{
     io::Write as _,
@@ -11,8 +11,7 @@ use anyhow::Result;
 
 use super::base;
 
-/// Where the nodes of the cluster with this name of its certificates are kept: those of another one are never taken
-/// for its own.
+/// Returns the path of a cluster's cache. It is named after the server name, so that clusters are never mixed up.
 fn file(base: &Path, server_name: &str) -> Option<PathBuf> {
     let is_plain = |c: char| c.is_ascii_alphanumeric() || matches!(c, '.' | '-');
     let good = !server_name.starts_with('.') && server_name.chars().all(is_plain);
@@ -20,12 +19,12 @@ fn file(base: &Path, server_name: &str) -> Option<PathBuf> {
         .then(|| base.join("nodes").join(format!("{server_name}.json")))
 }
 
-/// `host:port` of the API of each node that was heard of; none when nothing is kept.
+/// Returns `host:port` of each cached node's API; empty without a cache.
 pub(crate) fn nodes(server_name: &str) -> Vec<String> {
     base().map(|base| read(&base, server_name)).unwrap_or_default()
 }
 
-/// Keeps the nodes that the cluster has named. Where that cannot be, the access file must do.
+/// Caches the nodes. Errors are ignored: the access file still has its endpoints.
 pub(crate) fn keep(server_name: &str, nodes: &[String]) {
     if let Ok(base) = base()
         && !nodes.is_empty()
@@ -40,12 +39,12 @@ fn read(base: &Path, server_name: &str) -> Vec<String> {
     text.and_then(|text| serde_json::from_slice(&text).ok()).unwrap_or_default()
 }
 
-/// In one step: another command may read it meanwhile, or write it too.
+/// Writes atomically: another command may be reading or writing the file.
 fn write(base: &Path, server_name: &str, nodes: &[String]) -> Result<()> {
     let Some(file) = file(base, server_name) else { return Ok(()) };
     let directory = base.join("nodes");
     std::fs::DirBuilder::new().recursive(true).mode(0o700).create(&directory)?;
-    // For its owner alone.
+    // Only the owner can read a temporary file.
     let mut part = tempfile::NamedTempFile::new_in(&directory)?;
     part.write_all(&serde_json::to_vec(nodes)?)?;
     part.persist(file)?;
@@ -71,7 +70,7 @@ mod tests {
         let kept = file(base.path(), "a.novacron").unwrap();
         assert_eq!(kept.metadata().unwrap().permissions().mode() & 0o777, 0o600);
         assert_eq!(std::fs::read_dir(kept.parent().unwrap()).unwrap().count(), 2);
-        // What is damaged is as good as nothing.
+        // A corrupt cache counts as empty.
         std::fs::write(&kept, "[\"10.0.").unwrap();
         assert!(read(base.path(), "a.novacron").is_empty());
         for name in ["", "..", "../a", "a/b", ".hidden"] {

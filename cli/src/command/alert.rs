@@ -1,4 +1,4 @@
-//! Alerts, the rules that they come from, and silences.
+//! Alerts, alert rules and silences.
 
 use anyhow::{Context, Result};
 use clap::{Args, Subcommand};
@@ -114,7 +114,7 @@ pub struct Rule {
     summary: String,
 }
 
-/// The help for a rule's signal, with all that there are.
+/// Returns the help for a rule's signal, which lists all signals.
 fn signals() -> String {
     let [most @ .., last] = Signal::ALL.map(Signal::as_str);
     format!("The signal to watch: {} or {last}", most.join(", "))

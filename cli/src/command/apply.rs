@@ -1,4 +1,4 @@
-//! `apply -f`: makes VMs as a file describes them.
+//! `apply` and `plan`: create and update VMs from a manifest.
 
 use std::path::PathBuf;
 
@@ -36,14 +36,14 @@ pub struct Apply {
     project: vm::Project,
 }
 
-/// Looked at and changed at a time.
+/// How many VMs are read or changed concurrently.
 const AT_A_TIME: usize = 64;
 
-/// A VM as it is to be, beside what it is.
+/// A VM's desired spec and its current state.
 struct DesiredVm {
     project: String,
     name: String,
-    /// The VM, as it was when the spec was made from it; none if there is none.
+    /// The VM on which `spec` is based; `None` for a new VM.
     old: Option<v1::Vm>,
     spec: v1::VmSpec,
 }
@@ -69,7 +69,7 @@ impl DesiredVm {
     }
 }
 
-/// What the file means for the VMs that there are, and what would come of each.
+/// Reads the manifest, and asks the cluster what applying it would do to each VM.
 async fn planned(session: &Session, apply: &Apply) -> Result<Vec<(DesiredVm, v1::PlannedVm)>> {
     let wanted = stream::iter(manifest::read(&apply.file, &apply.project.of(session))?);
     let aims = wanted.map(|wanted| DesiredVm::of(session, wanted)).buffered(AT_A_TIME);
@@ -85,15 +85,15 @@ async fn planned(session: &Session, apply: &Apply) -> Result<Vec<(DesiredVm, v1:
     Ok(aims.into_iter().zip(planned).collect())
 }
 
-/// VMs in as many calls as they need.
+/// Splits VMs into batches that each fit into one request.
 fn calls(vms: impl Iterator<Item = v1::WantedVm>) -> Result<Vec<Vec<v1::WantedVm>>> {
-    /// As many as one call takes.
+    /// The most VMs in a request.
     const TOGETHER: usize = 1_000;
-    /// Bytes of a call. A node takes 1 MiB, and what is around them is small.
+    /// The most bytes of VMs in a request. A node accepts 1 MiB, and the rest of the request is small.
     const BYTES_MAX: usize = 1_000_000;
     let (mut calls, mut bytes): (Vec<Vec<_>>, _) = (Vec::new(), 0);
     for vm in vms {
-        // With its tag and its length.
+        // 8 bytes for the protobuf tag and length.
         let more = vm.encoded_len() + 8;
         if more > BYTES_MAX {
             bail!(
@@ -114,14 +114,14 @@ fn calls(vms: impl Iterator<Item = v1::WantedVm>) -> Result<Vec<Vec<v1::WantedVm
     Ok(calls)
 }
 
-/// Asks for all of it, many at a time, and waits for all; for nothing when some of it would be refused. What fails
-/// later fails by itself; the first failure is the command's.
+/// Sends all changes concurrently and waits for them. Sends none if the plan refuses any. A later failure affects only
+/// its VM, and the first one is returned.
 pub(crate) async fn run(session: &Session, apply: Apply) -> Result<()> {
     let planned = planned(session, &apply).await?;
     let refused = planned.iter().filter(|(_, row)| row.action == "refused");
     let refused: Vec<String> =
         refused.map(|(aim, row)| format!("VM {}: {}", aim.name, plain(&row.message))).collect();
-    // A single VM is refused in the cluster's own words.
+    // A single VM is sent anyway, so that the user gets the cluster's own error.
     if !refused.is_empty() && planned.len() > 1 {
         let (count, all) = (refused.len(), planned.len());
         let refused = refused.join("\n       ");
@@ -152,7 +152,7 @@ pub(crate) async fn run(session: &Session, apply: Apply) -> Result<()> {
             Err(error) => Err(error),
         };
         if let Err(error) = settled {
-            // A file with one VM fails as that does.
+            // With a single VM, the returned error is enough.
             if all > 1 && session.output.is_structured() {
                 eprintln!("{}", failure(&error));
             } else if all > 1 {
@@ -169,14 +169,14 @@ pub(crate) async fn run(session: &Session, apply: Apply) -> Result<()> {
     }
 }
 
-/// What was asked for, and the answer.
+/// The response to the request for one VM.
 struct ApplyResult {
     name: String,
     done: &'static str,
     outcome: Result<v1::Outcome>,
 }
 
-/// Asks for one of them.
+/// Creates or updates one VM.
 async fn one(session: &Session, changes: &Changes, aim: DesiredVm) -> ApplyResult {
     let (name, done) = (aim.name.clone(), if aim.old.is_none() { "created" } else { "updated" });
     let outcome = ask(session, changes, aim).await;
@@ -197,7 +197,7 @@ async fn ask(session: &Session, changes: &Changes, aim: DesiredVm) -> Result<v1:
                 v1::CreateVmRequest { mutation, project, name, spec, stopped: false, from: None };
             Change::CreateVm(asked)
         }
-        // With its etag: the spec was made from what it was then.
+        // The spec is based on this version of the VM, so send its etag.
         Some(vm) => {
             let asked = v1::UpdateVmRequest { mutation, project, vm: vm.id, spec, etag: vm.etag };
             Change::UpdateVm(asked)
@@ -211,7 +211,7 @@ async fn ask(session: &Session, changes: &Changes, aim: DesiredVm) -> Result<v1:
     }
 }
 
-/// Each field with its old and its new value, and when they take.
+/// Describes each changed field with its old and new value, and when the change takes effect.
 fn in_words(row: &v1::PlannedVm) -> String {
     /// User data and kernel command lines may hold secrets, and CI systems keep the printed plan in their logs.
     const UNTOLD: [&str; 3] = ["user_data", "network_config", "cmdline"];
@@ -224,7 +224,7 @@ fn in_words(row: &v1::PlannedVm) -> String {
     });
     let mut words = changes.collect::<Vec<_>>().join(", ");
     if words.is_empty() {
-        // A node of an earlier version tells no values.
+        // Older nodes send only the names of the fields.
         words = row.fields.join(", ");
     }
     if row.takes == "next_start" {
@@ -248,7 +248,7 @@ const PLAN_COLUMNS: &[Column] = &[
     }),
 ];
 
-/// Shows what `apply` would do. What would be refused is an error.
+/// Shows what `apply` would do. Fails if any VM would be refused.
 pub(crate) async fn plan(session: &Session, apply: Apply) -> Result<()> {
     let rows = planned(session, &apply).await?.into_iter().map(|(_, row)| row);
     let rows: Vec<_> = rows.collect();
@@ -265,9 +265,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_file_of_any_length_goes_in_calls_that_are_taken() {
+    fn long_manifests_are_split_into_requests_that_fit() {
         type Calls = Result<Vec<usize>, &'static str>;
-        // How many VMs, with so many bytes of user data, and how many go in each call.
+        // Number of VMs, bytes of user data in each, and the expected batch sizes.
         let table: [(usize, usize, Calls); 5] = [
             (0, 0, Ok(vec![])),
             (90, 12_000, Ok(vec![83, 7])),

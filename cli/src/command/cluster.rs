@@ -86,7 +86,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
 
 async fn back_up(session: &Session, out: &Path) -> Result<()> {
     anyhow::ensure!(!out.exists(), "{} exists already; give another --out", out.display());
-    // What breaks off must not look like a backup. It goes with its folder, after Ctrl-C too.
+    // A partial file must not look like a backup. It is removed with its directory, even after Ctrl-C.
     let unwritten = || format!("cannot write {}", out.display());
     let above = out.parent().filter(|above| !above.as_os_str().is_empty());
     let folder = tempfile::tempdir_in(above.unwrap_or(Path::new("."))).with_context(unwritten)?;
@@ -106,7 +106,7 @@ async fn back_up(session: &Session, out: &Path) -> Result<()> {
         backup.revision,
         backup.size_bytes.div_ceil(1_024)
     );
-    // Numbers as the API writes them.
+    // 64-bit numbers are strings, as in the API's JSON.
     let answer = json!({
         "file": out.display().to_string(),
         "revision": backup.revision.to_string(),
@@ -115,7 +115,7 @@ async fn back_up(session: &Session, out: &Path) -> Result<()> {
     session.tell(&text, answer)
 }
 
-/// For another program. What breaks off must not look like a backup to it either, so it is whole before it is sent.
+/// Writes a backup to standard output. It is downloaded in full first, so that a pipe never gets a partial one.
 async fn back_up_to_stdout(session: &Session) -> Result<()> {
     let mut stdout = std::io::stdout();
     anyhow::ensure!(
@@ -129,15 +129,15 @@ async fn back_up_to_stdout(session: &Session) -> Result<()> {
     Ok(stdout.flush()?)
 }
 
-/// What `cluster status` shows of nodes to the credential of a project.
+/// The columns of `cluster status` for a project's credential.
 const ADDRESSES: &[Column] =
     &[column("NAME", |row| at(row, "name")), column("API", |row| at(row, "apiAddress"))];
 
-/// How the leader hears of a node.
+/// Whether the leader can reach the node.
 const STATE: Column = column("STATE", |row| at(row, "state"));
 
 async fn status(session: &Session) -> Result<()> {
-    // What one node knows, however old it is: without a majority that is all there is.
+    // Without a quorum, one node's possibly stale view is all that can be shown.
     const PATIENCE: Duration = Duration::from_secs(4);
     let known = known(session).await?;
     let request = v1::GetClusterRequest::default();
@@ -153,7 +153,7 @@ async fn status(session: &Session) -> Result<()> {
             return session.output.row(&cluster, COLUMNS);
         }
     };
-    // Whoever sees one project is only told where the nodes are.
+    // A project's credential sees only the nodes' addresses.
     let sees_all = session.own_project.is_none();
     if is_text {
         println!("cluster    {} ({})", cluster.name, cluster.id);
@@ -173,7 +173,7 @@ async fn status(session: &Session) -> Result<()> {
 fn print_condition(cluster: &v1::Cluster) {
     let votes = |node: &&v1::Node| matches!(node.role.as_str(), "leader" | "voter");
     let voters = cluster.nodes.iter().filter(votes).count();
-    // Only the leader hears of all voters.
+    // Only the leader knows which voters are reachable.
     if is_from_leader(cluster) {
         println!("voters     {voters}, of which {} can fail", cluster.losable);
     } else {
@@ -185,14 +185,14 @@ fn print_condition(cluster: &v1::Cluster) {
     println!("operations {} unfinished", cluster.open_operations);
 }
 
-/// What one node knows.
+/// Returns one node's view of the cluster, which may be stale.
 pub(crate) async fn known(session: &Session) -> Result<v1::Cluster> {
     let freshness = Some(v1::Freshness { stale: true, ..Default::default() });
     let request = v1::GetClusterRequest { freshness };
     Ok(call!(session, ClustersClient<_>, get_cluster, request).await?)
 }
 
-/// The hosts that nodes have in their configuration and do not drive, each in a sentence.
+/// Returns a message for each host that a node has in its configuration but does not drive.
 pub(crate) fn not_taken_up(cluster: &v1::Cluster) -> Vec<String> {
     let mut hosts = Vec::new();
     for node in &cluster.nodes {
@@ -218,14 +218,14 @@ fn nodes(
     session.output.rows(&rows, &[COLUMNS, &[STATE]].concat())
 }
 
-/// Whether the leader's word is in it. One of an older version does not say so.
+/// Whether the response has the leader's data. Older nodes do not set `from_leader`.
 fn is_from_leader(cluster: &v1::Cluster) -> bool {
     cluster.from_leader || cluster.answered_by == cluster.leader
 }
 
-/// How the leader hears of a node, in words.
+/// Describes whether the leader can reach a node.
 fn heard(cluster: &v1::Cluster, node: &v1::Node) -> String {
-    /// A voter that is silent for longer is not counted on.
+    /// A voter that has not responded for longer counts as unreachable.
     const SILENCE_MS_MAX: u64 = 2_000;
     match node.silent_ms {
         _ if !is_from_leader(cluster) => "unknown".to_owned(),
@@ -237,8 +237,8 @@ fn heard(cluster: &v1::Cluster, node: &v1::Node) -> String {
     }
 }
 
-/// What a node knows of a cluster that does not answer, who else can be reached, and how long the node's guests have
-/// left.
+/// Shows the status without a quorum: one node's view, which nodes are reachable, and how long until the guard ends
+/// that node's guests.
 async fn undecided(session: &Session, known: &v1::Cluster) -> Result<()> {
     const PATIENCE: Duration = Duration::from_secs(2);
     if matches!(session.output.format, Format::Table | Format::Wide) {

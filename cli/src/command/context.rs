@@ -1,4 +1,4 @@
-//! Contexts: access files that are kept under a name.
+//! Contexts: named copies of access files.
 
 use std::path::{Path, PathBuf};
 
@@ -66,7 +66,7 @@ fn run_in(directory: &Path, verb: Verb, output: &Output) -> Result<()> {
                 read_text(&file).with_context(|| format!("cannot read {}", file.display()))?;
             let _: Access = serde_json::from_str(&text)
                 .with_context(|| format!("{} is not an access file", file.display()))?;
-            // As a whole, and for its owner alone: on a full disk the old one stays.
+            // Write atomically, so that a full disk leaves the old file intact. Only the owner can read it.
             let written = tempfile::NamedTempFile::new_in(directory).and_then(|mut part| {
                 std::io::Write::write_all(&mut part, text.as_bytes())?;
                 part.as_file().sync_all()?;
@@ -135,7 +135,7 @@ mod tests {
     }
 
     #[test]
-    fn contexts_come_and_go() {
+    fn contexts_are_added_selected_and_removed() {
         let home = tempfile::tempdir().unwrap();
         let (contexts, file) = (home.path().join("contexts"), home.path().join("access.json"));
         let access = json!({"endpoints": [], "authority": "", "server_name": "", "bearer": ""});

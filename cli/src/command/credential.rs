@@ -114,7 +114,7 @@ pub(crate) async fn run(session: &Session, verb: CredentialVerb) -> Result<()> {
     }
 }
 
-/// A repeated request is answered with what the first one made, but not with its secret.
+/// Fails if the secret is missing. The response to a retried request has the object, but not its secret.
 pub(crate) fn shown_once(noun: &str, secret: &str) -> Result<()> {
     let remedy = format!("find it with `novacron {noun} list`, revoke it and create another");
     anyhow::ensure!(!secret.is_empty(), "the {noun} was created, but its secret is lost: {remedy}");

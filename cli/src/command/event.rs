@@ -55,7 +55,7 @@ struct EventFilter {
     by: Option<String>,
 }
 
-/// A kind as the API has it.
+/// Normalizes a kind to the API's spelling.
 fn kind(text: &str) -> Result<String, String> {
     Ok(text.trim().to_ascii_lowercase().replace(['-', '_'], " "))
 }
@@ -77,7 +77,7 @@ impl EventFilter {
         }
     }
 
-    /// Whether a change is asked for. Events that come one by one were sifted by the cluster for their author alone.
+    /// Whether a change matches the filter. The cluster filters a watch by author only.
     fn admits(&self, change: &v1::Change) -> bool {
         let kinds = self.kinds();
         let name = self.selector.as_ref().map(|(_, name)| name);
@@ -119,7 +119,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
     if !follow {
         return show(&session.output, &answer.events, limit, |_| ());
     }
-    // The columns' names come with the first event.
+    // The header is printed with the first event.
     let mut output = session.output.one_by_one(true);
     if !answer.events.is_empty() {
         show(&output, &answer.events, limit, description::align)?;
@@ -131,7 +131,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
     loop {
         let mut event = watch.next().await?;
         event.changes.retain(|change| about.admits(change));
-        // Of what only programs care for there is no row.
+        // Some events have no table row, and appear only in structured output.
         let is_told = output.is_structured() || !description::rows(&event).is_empty();
         if !event.changes.is_empty() && is_told {
             show(&output, &[event], u32::MAX, description::align)?;
@@ -140,7 +140,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
     }
 }
 
-/// The newest rows of some events. Programs are given the events as the API has them.
+/// Prints the newest `limit` rows of the events. Structured formats get the events unchanged.
 fn show(
     output: &Output,
     events: &[v1::Event],
@@ -156,7 +156,7 @@ fn show(
     output.rows(&rows, COLUMNS)
 }
 
-/// A revision as lists show it is one of the cluster's present epoch, which stands before it.
+/// Adds the current epoch, in the high bits, to a revision as lists show it.
 async fn in_this_epoch(session: &Session, revision: u64) -> Result<u64> {
     if revision == 0 || revision > description::REVISION_MAX {
         return Ok(revision);

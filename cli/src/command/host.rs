@@ -178,7 +178,7 @@ const DRAIN_COLUMNS: &[Column] = &[
     column("REASON", |row| at(row, "reason")),
 ];
 
-/// Whether it is heard of; and for how long it is left alone while its node is away.
+/// Returns the host's status or, while its node is away, the time that is left.
 fn status(row: &serde_json::Value) -> String {
     match at(row, "awayMs").parse::<u64>() {
         Ok(away_ms) if away_ms > 0 => format!("away, {} s left", away_ms.div_ceil(1_000)),
@@ -186,7 +186,7 @@ fn status(row: &serde_json::Value) -> String {
     }
 }
 
-/// What would end its guests, and of a lost host how it is known that they have ended.
+/// Returns the fencing method or, for a lost host, the evidence that its guests have ended.
 fn fencing(row: &serde_json::Value) -> String {
     match at(row, "ended") {
         ended if ended.is_empty() || ended == "-" => at(row, "fencing"),
@@ -194,7 +194,7 @@ fn fencing(row: &serde_json::Value) -> String {
     }
 }
 
-/// Used of all, in percent. A zone of a provider has no size.
+/// Returns the usage in percent; `-` for a provider's zone, which has no capacity.
 fn share(row: &serde_json::Value, used: &str, whole: &str) -> String {
     let amount = |path: &str| number(row, path).parse::<u64>().unwrap_or(0);
     let percent = (amount(used) * 100).checked_div(amount(whole));
@@ -213,7 +213,7 @@ pub(crate) async fn run(session: &Session, verb: HostVerb) -> Result<()> {
             let request = v1::ListHostsRequest { page: Some(page), freshness: None };
             let (hosts, _) = all_pages!(session, HostsClient<_>, list_hosts, request, hosts);
             session.output.rows(&hosts, COLUMNS)?;
-            // The list is whole without this.
+            // This only adds hints, so errors are ignored.
             if let Ok(cluster) = cluster::known(session).await {
                 cluster::not_taken_up(&cluster).iter().for_each(|host| eprintln!("{host}"));
             }
@@ -288,7 +288,7 @@ pub(crate) async fn run(session: &Session, verb: HostVerb) -> Result<()> {
     }
 }
 
-/// Waits for the answers, and shows one row for each host.
+/// Probes hosts, waits for the results, and shows a row for each.
 async fn probe(session: &Session, hosts: Vec<String>, class: String) -> Result<()> {
     let mutation = session.client.mutation().await?;
     let request = v1::ProbeHostsRequest { mutation, hosts, class };
@@ -315,7 +315,7 @@ async fn fates(session: &Session, host: &str) -> Result<Vec<v1::DrainRow>> {
     Ok(call!(session, HostsClient<_>, preview_drain, request).await?.vms)
 }
 
-/// Waits until nobody is left who can leave, and tells who stays.
+/// Drains a host, waits until all VMs that can leave have left, and lists the others.
 async fn drain(session: &Session, name: &str) -> Result<()> {
     const LOOK: Duration = Duration::from_millis(500);
     let request = v1::ScheduleHostRequest {
@@ -385,7 +385,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_what_has_a_size_is_used_by_a_share() {
+    fn usage_in_percent_needs_a_capacity() {
         for (row, expected) in [
             (json!({ "used": "1500", "whole": "4000" }), "37 %"),
             (json!({ "whole": "4000" }), "0 %"),

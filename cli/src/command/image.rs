@@ -119,7 +119,7 @@ struct Sums {
     checksum: Option<String>,
 }
 
-/// The columns of images; the origin may be told in short.
+/// Returns the columns for images. `origin` formats the ORIGIN cell.
 fn columns(origin: fn(&serde_json::Value) -> String) -> [Column; 8] {
     [
         column("NAME", |row| at(row, "name")),
@@ -133,26 +133,26 @@ fn columns(origin: fn(&serde_json::Value) -> String) -> [Column; 8] {
     ]
 }
 
-/// Where it came from; of a well-known image the name alone, without its address and its sum.
+/// Returns the origin; for a well-known image only its name, without URL and checksum.
 fn short_origin(row: &serde_json::Value) -> String {
     let origin = at(row, "origin");
     let name = origin.split_once(" http").map(|(name, _)| name);
     name.filter(|name| !name.contains([' ', '/'])).map_or(origin.clone(), str::to_owned)
 }
 
-/// The files' length in all. JSON carries 64-bit numbers as text.
+/// Returns the total size of the files. JSON has 64-bit numbers as strings.
 fn size(row: &serde_json::Value) -> String {
     let files = row["files"].as_array().into_iter().flatten();
     let bytes: u64 = files.filter_map(|file| at(file, "sizeBytes").parse::<u64>().ok()).sum();
     indicatif::BinaryBytes(bytes).to_string()
 }
 
-/// What came without TLS, anybody on the way may have changed.
+/// The error for a download that has neither TLS nor a checksum.
 const UNPROVED: &str =
     "a download without TLS could be forged: use https, or a single file with its checksum";
 
 impl Sums {
-    /// The sum that the file must have which comes from there, if one is given.
+    /// Returns the expected checksum of the file `from`, if the user gave one.
     async fn read(&self, from: &str) -> Result<Option<Sum>> {
         let (flag, given, kind) = match (&self.sha256, &self.sha512, &self.checksum) {
             (Some(given), ..) => ("--sha256", given, Some(Kind::Sha256)),
@@ -177,7 +177,7 @@ impl Sums {
     }
 }
 
-/// Refuses a name that cannot be had, before anything is downloaded or unpacked for it.
+/// Refuses an invalid or taken name before anything is downloaded or unpacked.
 pub(crate) async fn expect_free(
     session: &Session,
     project: &str,
@@ -192,7 +192,7 @@ pub(crate) async fn expect_free(
         freshness: None,
     };
     match call!(session, ImagesClient<_>, get_image, request).await {
-        // A project may have its own by the name of one that all may use.
+        // A project's image may have the same name as a cluster-wide one.
         Ok(found) if found.project.is_empty() && is_of_one => Ok(()),
         Ok(_) => Err(refused(
             Code::AlreadyExists,
@@ -203,7 +203,7 @@ pub(crate) async fn expect_free(
     }
 }
 
-/// The files of an image, and its origin.
+/// Fetches and checks an image's files. Returns them with the image's origin.
 async fn get(sources: Vec<Source>, sums: &Sums) -> Result<(Vec<Local>, String)> {
     let origin = match sources.first() {
         Some(first) => first.from.clone(),
@@ -252,7 +252,7 @@ async fn create(session: &Session, asked: Create) -> Result<()> {
     session.settle(&what, Some(outcome)).await
 }
 
-/// Uploads files, and makes an image of them.
+/// Uploads files and creates an image from them.
 pub(crate) async fn make(
     session: &Session,
     project: String,

@@ -1,4 +1,4 @@
-//! Issuers: identity providers with which people sign in.
+//! Issuers: identity providers with which users sign in.
 
 use std::path::{Path, PathBuf};
 
@@ -148,7 +148,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
     }
 }
 
-/// A secret is never an argument: everybody on the machine can read those.
+/// Reads the secret from a file or standard input. It is never an argument, since all local users can read those.
 fn secret(file: Option<&Path>) -> Result<Option<String>> {
     let Some(path) = file else { return Ok(None) };
     let text = if path.as_os_str() == "-" {

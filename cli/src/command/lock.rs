@@ -150,7 +150,7 @@ async fn request(session: &Session, held: &Held) -> Result<v1::HeldLockRequest, 
     })
 }
 
-/// Asks until the lock is held; the answer is the fence.
+/// Waits until the lock is acquired, and returns its fence.
 async fn acquire(session: &Session, wish: &LockRequest) -> Result<u64> {
     let owner = match wish.owner.as_str() {
         "" => format!(
@@ -168,7 +168,7 @@ async fn acquire(session: &Session, wish: &LockRequest) -> Result<u64> {
         ttl_ms: wish.ttl.saturating_mul(1_000),
         wait_ms: wish.wait.saturating_mul(1_000),
     };
-    // The same request waits on where the last call left off.
+    // Repeating the same request keeps its position in the queue.
     loop {
         let answer = call!(session, LocksClient<_>, acquire_lock, request.clone()).await?;
         if answer.held {
@@ -185,7 +185,7 @@ async fn renew(session: &Session, held: &Held) -> Result<v1::Outcome, client::Er
 async fn run_under(session: &Session, wish: LockRequest, command: Vec<String>) -> Result<()> {
     let fence = acquire(session, &wish).await?;
     let held = Held { name: wish.name.clone(), fence, project: wish.project.clone() };
-    // When it was granted within that wait nobody knows; a renewal counts from before it was asked.
+    // The lock was granted at an unknown time during the wait. Renew it, and count from before that request.
     let mut granted = Instant::now();
     renew(session, &held).await?;
     let (program, arguments) = command.split_first().context("there is no command")?;
@@ -212,7 +212,7 @@ async fn run_under(session: &Session, wish: LockRequest, command: Vec<String>) -
                         end(&mut child).await;
                         bail!("the lock was lost, so the command was killed: {}", status.message());
                     }
-                    // Nobody answered; the lock is held for as long as it was granted.
+                    // No response. The lock is still held until its TTL expires.
                     Some(Err(_)) | None if granted.elapsed() < ttl => {}
                     Some(Err(_)) | None => {
                         end(&mut child).await;
@@ -230,7 +230,7 @@ async fn run_under(session: &Session, wish: LockRequest, command: Vec<String>) -
     }
 }
 
-/// The lock does not protect any more what the command does.
+/// Kills the command, which the lock no longer protects.
 async fn end(child: &mut Child) {
     let _ = child.kill().await;
 }

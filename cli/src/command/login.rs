@@ -1,5 +1,5 @@
-//! `novacron login` and `logout`: a person confirms in any browser that the command is theirs, and the access file gets a
-//! credential of theirs.
+//! `novacron login` and `logout`: the OAuth device flow. The user confirms a code in any browser, and the new
+//! credential is stored in the access file.
 
 use std::time::Duration;
 
@@ -23,10 +23,10 @@ pub struct Login {
     project: String,
 }
 
-/// As the standard has it, where a provider wants to be asked less often.
+/// Added to the polling interval on `slow_down` (RFC 8628).
 const SLOWER: Duration = Duration::from_secs(5);
 
-/// Calls one of the methods that sign in or out.
+/// Calls a method of the sessions service.
 macro_rules! ask {
     ($client:expr, $method:ident, $request:expr) => {
         $client.call($request, async |channel, request| {
@@ -37,7 +37,7 @@ macro_rules! ask {
 
 pub(crate) async fn login(session: &Session, login: Login) -> Result<()> {
     expect_replaceable(session).await?;
-    // Whoever signs in shows nothing: what the file has may have expired.
+    // Sign in without a credential: the one in the file may have expired.
     let client = session.client.in_name_of("", None)?;
     let issuer = choose(&client, login.issuer).await?;
     let begin = v1::BeginDeviceSignInRequest { issuer, project: login.project };
@@ -62,7 +62,7 @@ pub(crate) async fn login(session: &Session, login: Login) -> Result<()> {
     session.tell(&text, who)
 }
 
-/// Refuses to overwrite a credential that works and cannot be had again: its secret was shown only once.
+/// Refuses to overwrite a valid credential that did not come from a sign-in: its secret was shown only once.
 async fn expect_replaceable(session: &Session) -> Result<()> {
     if session.access.read()?.bearer.is_empty() {
         return Ok(());
@@ -96,7 +96,7 @@ async fn choose(client: &Client, named: Option<String>) -> Result<String> {
     }
 }
 
-/// Waits until the person has confirmed the code. A provider that does not answer may do so later, and is asked less often.
+/// Polls until the user has confirmed the code. The interval doubles while the issuer is unreachable.
 async fn confirmed(
     client: &Client,
     begun: v1::BeginDeviceSignInResponse,

@@ -1,4 +1,4 @@
-//! Members: who has which role after signing in.
+//! Members: the roles that users and groups get when they sign in.
 
 use anyhow::Result;
 use clap::{Args, Subcommand};

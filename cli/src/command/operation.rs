@@ -84,7 +84,7 @@ const QUEUE_COLUMNS: &[Column] = &[
     wide("NEXT", |row| at(row, "next")),
 ];
 
-/// For people: 0 is nothing.
+/// Formats milliseconds as seconds; empty for 0.
 fn milliseconds(text: &str) -> String {
     match text.parse::<u64>() {
         Ok(0) | Err(_) => String::new(),

@@ -39,7 +39,7 @@ const COLUMNS: &[Column] = &[
     column("NOTE", note),
 ];
 
-/// Two hosts may mean different directories by one name.
+/// Warns if other hosts use the pool's name for a different directory.
 fn note(row: &Value) -> String {
     match list(row, "namesakes").as_str() {
         "-" => "-".to_owned(),

@@ -1,4 +1,4 @@
-//! Corrections of providers' prices, for what is not in their lists: discounts, contracts, machine types without a price.
+//! Corrections of providers' list prices: discounts, contracts, machine types without a price.
 
 use anyhow::Result;
 use clap::Subcommand;
@@ -74,7 +74,7 @@ pub struct Machine {
 }
 
 impl Machine {
-    /// Only its last part may have a `/` of its own.
+    /// Only the machine type may contain a `/`.
     fn parse(text: &str) -> Result<Machine, String> {
         let parts: Vec<&str> = text.splitn(3, '/').filter(|part| !part.is_empty()).collect();
         let [provider, region, machine] = parts[..] else {

@@ -108,7 +108,7 @@ pub struct Change {
     isolated: Option<bool>,
 }
 
-/// A limit, or none.
+/// A limit; `None` for unlimited.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Limit(Option<u64>);
 
@@ -129,7 +129,7 @@ fn size(text: &str) -> Result<Limit, String> {
     })
 }
 
-/// A provider with what may be spent there, or `none`.
+/// A provider with its price limits; `None` for `--rent none`.
 #[derive(Clone, Debug, PartialEq)]
 struct Rent(Option<v1::RentOffer>);
 
@@ -151,7 +151,7 @@ fn rent_offer(text: &str) -> Result<Rent, String> {
     })))
 }
 
-/// The names that are given, if any are; `none` stands for no name.
+/// Returns the given names, or the old ones if none are given. `none` clears the list.
 fn names(given: Vec<String>, old: Vec<String>) -> Vec<String> {
     match given.as_slice() {
         [] => old,
@@ -161,7 +161,7 @@ fn names(given: Vec<String>, old: Vec<String>) -> Vec<String> {
 }
 
 impl Change {
-    /// What the project may use afterwards.
+    /// Returns the request that applies these options to the project.
     fn of(self, old: v1::Project) -> v1::UpdateProjectRequest {
         let (quota, offers) = (old.quota.unwrap_or_default(), old.offers.unwrap_or_default());
         let changed = |limit: Option<Limit>, old| limit.map_or(old, |Limit(limit)| limit);
@@ -190,7 +190,7 @@ impl Change {
     }
 }
 
-/// What is used, and of how much.
+/// Formats the usage, with the quota if there is one.
 fn used(row: &Value, of: &str, shown: fn(u64) -> String) -> String {
     let amount = |field: &str| number(row, field).parse::<u64>().unwrap_or(0);
     let used = shown(amount(&format!("usage.{of}")));
@@ -231,7 +231,7 @@ async fn get(session: &Session, name: String) -> Result<v1::Project, client::Err
 }
 
 impl Session {
-    /// Refuses to name the project of a credential or an image before all nodes read it. A node of the first release
+    /// Refuses `--project` for a credential or an image until all nodes understand it. A node of the first release
     /// would give the credential its role in the whole cluster, or delete an image that all projects use.
     pub(crate) async fn expect_owner(&self, project: &str) -> Result<()> {
         if project.is_empty() {
@@ -243,7 +243,7 @@ impl Session {
     }
 }
 
-/// Whether all nodes know that credentials and images may belong to a project, while this protocol is in force.
+/// Fails unless, in this protocol, all nodes know that credentials and images may belong to a project.
 fn knows_owners(protocol: u32) -> Result<(), Exit> {
     const SINCE: u32 = 5;
     if protocol >= SINCE {
@@ -296,9 +296,9 @@ mod tests {
         change: Change,
     }
 
-    /// What is not mentioned stays, and a word takes a limit away.
+    /// Limits that are not given stay, and `unlimited` removes one.
     #[test]
-    fn a_quota_is_changed_piece_by_piece() {
+    fn update_changes_only_the_given_limits() {
         let quota = v1::Quota { vms: Some(5), disk_mib: Some(7), ..Default::default() };
         let offers = v1::Offers { bridges: vec!["br0".to_owned()], ..Default::default() };
         let old =
@@ -341,9 +341,9 @@ mod tests {
         }
     }
 
-    /// Until the last node is upgraded, one may answer that would not read the project.
+    /// Until the last node is upgraded, the request may reach one that ignores the project.
     #[test]
-    fn owners_wait_for_the_last_node() {
+    fn project_option_needs_protocol_5() {
         for (protocol, expected) in [(0, false), (4, false), (5, true), (6, true)] {
             assert_eq!(knows_owners(protocol).is_ok(), expected, "{protocol}");
         }

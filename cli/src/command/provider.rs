@@ -240,7 +240,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
         Verb::UploadImage { name, image, region } => {
             let what = format!("image {image} uploaded to provider {name}");
             let request = v1::UploadImageRequest { provider: name, region, image };
-            // As a stream it has no deadline, and goes to one node only.
+            // Sent like a stream: without a deadline, and to one node only.
             let (channel, request) = session.client.stream(request);
             let answer = ProvidersClient::new(channel).upload_image(request).await;
             let refused = |status| client::Error::Refused(Box::new(status));
@@ -301,7 +301,7 @@ impl New {
     }
 }
 
-/// A provider for people, with its zones below it; for programs as the API has it.
+/// Prints a provider with its zones below it. Formats other than tables get a single row.
 fn show(session: &Session, provider: &v1::Provider) -> Result<()> {
     match session.output.format {
         Format::Table | Format::Wide => {}

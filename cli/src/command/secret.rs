@@ -91,7 +91,7 @@ async fn create(session: &Session, replaces: u32, discard_secrets: bool) -> Resu
     Ok(())
 }
 
-/// A recovery key is never an argument: everybody on the machine can read those.
+/// Reads the recovery key from a file or standard input. It is never an argument, since all local users can read those.
 fn read(path: &Path) -> Result<String> {
     if path.as_os_str() != "-" {
         return read_text(path).with_context(|| format!("cannot read {}", path.display()));

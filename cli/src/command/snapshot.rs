@@ -151,7 +151,7 @@ pub(crate) async fn get(
     Ok(call!(session, SnapshotsClient<_>, get_snapshot, request).await?)
 }
 
-/// Has the disks of a VM go back to a snapshot.
+/// Rolls a VM's disks back to a snapshot.
 pub(crate) async fn roll_back(session: &Session, which: Which) -> Result<()> {
     let done = format!("VM {} rolled back", which.vm);
     let list = format!("novacron snapshot list {}", which.vm);

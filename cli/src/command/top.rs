@@ -1,4 +1,4 @@
-//! `novacron top`: the cluster on the whole terminal, as it changes.
+//! `novacron top`: a live full-screen view of the cluster.
 
 mod screen;
 
@@ -49,10 +49,10 @@ async fn sample(session: &Session) -> Result<Seen> {
     fn values<T: Serialize>(rows: &[T]) -> Result<Vec<Value>> {
         Ok(rows.iter().map(serde_json::to_value).collect::<Result<_, _>>()?)
     }
-    // As new as the node that answers has it: nobody waits for a majority to look.
+    // Stale reads, so that the view needs no quorum.
     let freshness = Some(v1::Freshness { stale: true, ..Default::default() });
     let page = v1::Page { page_size: 1_000, ..Default::default() };
-    // There may be many that have ended: the newest are enough.
+    // There may be many finished operations: the newest page is enough.
     let newest = v1::Page { order_by: "created_at desc".to_owned(), ..page.clone() };
     let status = v1::GetClusterRequest { freshness };
     let cluster = call!(session, ClustersClient<_>, get_cluster, status);
@@ -67,7 +67,7 @@ async fn sample(session: &Session) -> Result<Seen> {
     let operations = call!(session, OperationsClient<_>, list_operations, operations);
     Ok(Seen {
         cluster: cluster.await?,
-        // Hosts are not for whoever sees one project.
+        // A project's credential may not list hosts.
         hosts: match session.own_project {
             Some(_) => Vec::new(),
             None => values(&all_pages!(session, HostsClient<_>, list_hosts, hosts, hosts).0)?,
@@ -101,7 +101,7 @@ async fn show(
     screen: &mut Screen,
     interval: Duration,
 ) -> Result<()> {
-    // A thread of its own: keys are answered also while nobody else answers.
+    // Read keys in a thread, so that they work while the cluster does not respond.
     let (keys, mut pressed) = mpsc::channel(16);
     std::thread::spawn(move || {
         while let Ok(event) = event::read() {
@@ -136,7 +136,7 @@ async fn show(
 }
 
 impl Screen {
-    /// Does what a key asks for; the answer is whether it asks to leave.
+    /// Handles a key. Returns whether to quit.
     #[expect(clippy::wildcard_enum_match_arm, reason = "the enum is another crate's")]
     fn press(&mut self, key: KeyEvent) -> bool {
         if key.modifiers.contains(KeyModifiers::CONTROL) && key.code == KeyCode::Char('c') {

@@ -66,12 +66,12 @@ pub(crate) const COLUMNS: &[Column] = &[
     wide("REBOOT", |row| if row["restartNeeded"] == true { "needed" } else { "-" }.to_owned()),
 ];
 
-/// Of [`COLUMNS`], those that matter only when the machine is rented.
+/// The [`COLUMNS`] that matter only for a rented machine.
 const RENTED: [&str; 3] = ["PROVIDER", "MACHINE", "PRICE"];
-/// That which matters only for a spot machine.
+/// The column that matters only for a spot machine.
 const SPOT: &str = "SPOT SAVES";
 
-/// The columns for one VM. Whoever pays for its machine sees that at once.
+/// Returns the columns for one VM. Its message and rental are shown without `-o wide`.
 fn columns_of(vm: &v1::Vm) -> Vec<Column> {
     let is_shown = |column: &Column| match &vm.rental {
         _ if column.head == "MESSAGE" => !vm.message.is_empty(),
@@ -168,18 +168,18 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
     }
 }
 
-/// Prints VMs as a file for `apply`, if that is asked for.
+/// Prints VMs as a manifest with `-o manifest`; else returns `None`.
 fn show_manifest(session: &Session, vms: &[v1::Vm]) -> Option<Result<()>> {
     let wanted = session.output.format == Format::Manifest;
     wanted.then(|| manifest::write(vms).map(|text| print!("{text}")))
 }
 
-/// Small enough for anybody's first try.
+/// Returns the default spec, small enough for a first try.
 pub(crate) fn modest() -> v1::VmSpec {
     v1::VmSpec { vcpus: 1, memory_mib: 256, ..Default::default() }
 }
 
-/// What a new VM is to be like.
+/// Returns the default spec with the flags applied.
 fn new_spec(flags: SpecFlags) -> Result<v1::VmSpec> {
     let mut spec = modest();
     flags.put_into(&mut spec)?;
@@ -230,7 +230,7 @@ async fn move_disks(
     session.settle(&format!("disks of VM {name} moved to {place}"), Some(outcome)).await
 }
 
-/// Refuses to take a volume from another VM than was named.
+/// Refuses to detach a volume that is not attached to the named VM.
 async fn ensure_attached(session: &Session, project: &str, vm: &str, volume: &str) -> Result<()> {
     let vm = get(session, project, vm).await?;
     let request = v1::GetVolumeRequest {
@@ -280,7 +280,7 @@ async fn list(session: &Session, project: &str, page: v1::Page) -> Result<(Vec<v
     Ok(all_pages!(session, VmsClient<_>, list_vms, request, vms))
 }
 
-/// Prints the changes of the VMs that are in the list, and of those that come to it.
+/// Prints changes to the listed VMs, and to VMs that match the filter later.
 async fn follow(
     session: &Session,
     project: &str,
@@ -298,7 +298,7 @@ async fn follow(
     loop {
         let mut changes = watch.next().await?.changes;
         if !page.filter.is_empty() && !changes.is_empty() {
-            // A watch knows no filter. What has left the list is still told of: its deletion would be missed otherwise.
+            // A watch has no filter. VMs that no longer match stay in the set, or their deletion would be missed.
             listed.extend(ids(&list(session, project, page.clone()).await?.0));
             changes.retain(|it| listed.contains(&it.object));
         }
@@ -312,7 +312,7 @@ async fn follow(
                     let name = if change.name.is_empty() { &change.object } else { &change.name };
                     println!("{name:<24} deleted");
                 }
-                // Its deletion follows.
+                // An event for its deletion follows.
                 None => {}
             }
         }
@@ -343,7 +343,7 @@ async fn describe(session: &Session, project: &str, name: &str) -> Result<()> {
     Ok(())
 }
 
-/// Every field on a line of its own.
+/// Formats a value as YAML, one field per line.
 fn describe_text(value: &serde_json::Value) -> String {
     serde_saphyr::to_string(value).unwrap_or_default()
 }
@@ -362,7 +362,7 @@ async fn update(session: &Session, project: &str, name: &str, flags: SpecFlags) 
     let outcome = call!(session, VmsClient<_>, update_vm, request).await?;
     session.settle_vm(name, "updated", &outcome).await?;
     let vm = get(session, project, name).await?;
-    // Where its host is lost it starts elsewhere, with all of the change.
+    // If its host is lost, the VM starts elsewhere with the whole change.
     if vm.restart_needed && vm.phase != "unknown" {
         eprintln!("part of the change takes effect when the VM is rebooted");
     }

@@ -43,7 +43,7 @@ pub struct Destination {
 }
 
 impl Destination {
-    /// The pool as the API wants it, and the place for people.
+    /// Returns the pool for the API (empty for the host), and a description for messages.
     pub(crate) fn told(self) -> (String, String) {
         let place = self.to.as_ref().map_or("its host".to_owned(), |pool| format!("pool {pool}"));
         (self.to.unwrap_or_default(), place)
@@ -201,7 +201,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
     }
 }
 
-/// Gives a volume to a VM.
+/// Attaches a volume to a VM.
 pub(crate) async fn attach(
     session: &Session,
     project: String,
@@ -215,7 +215,7 @@ pub(crate) async fn attach(
     session.settle(&done, Some(outcome)).await
 }
 
-/// Takes a volume back from the VM that has it.
+/// Detaches a volume from its VM.
 pub(crate) async fn detach(session: &Session, project: String, volume: String) -> Result<()> {
     let done = format!("volume {volume} detached");
     let mutation = session.client.mutation().await?;

@@ -1,4 +1,4 @@
-//! The fields that a manifest may have, and how each is read. docs/manifests.md lists them too, and a test compares.
+//! The fields of a manifest and their parsers. A test compares them with docs/manifests.md.
 
 use serde_json::{Map, Value as Json, json};
 
@@ -8,26 +8,26 @@ use crate::{
     spec::{parse_mib, whole},
 };
 
-/// A field.
+/// A field of a manifest.
 pub(super) struct Field {
     /// Its name in the API's JSON.
     name: &'static str,
-    /// The name that `vm create` has for it; empty if that is the same.
+    /// The name of its option in `vm create`; empty if that is the same.
     short: &'static str,
     kind: Kind,
     example: &'static str,
 }
 
-/// What a field holds.
+/// The type of a field.
 enum Kind {
     Text,
-    /// From 0 up.
+    /// A whole number, 0 or more.
     Number,
     /// MiB, or with a unit.
     Size,
     /// An amount per hour or month.
     Price,
-    /// The same as the API has it: millionths per hour.
+    /// A price as in the API: millionths per hour.
     Micros,
     Switch,
     Word(&'static [&'static str]),
@@ -45,7 +45,7 @@ const fn short(field: Field, short: &'static str) -> Field {
     Field { short, ..field }
 }
 
-/// A document.
+/// The top-level fields of a document.
 pub(super) const MANIFEST: &[Field] = &[
     field("kind", Kind::Word(&["vm"]), "kind: vm"),
     field("name", Kind::Text, "name: web"),
@@ -102,10 +102,10 @@ const RENT: &[Field] = &[
     field("spot", Kind::Switch, "spot: true"),
 ];
 
-/// What is wrong in a file.
+/// The errors found in a file.
 #[derive(Default)]
 pub(super) struct Problems {
-    /// The document that is read, where there are several.
+    /// The number of the current document, if the file has several.
     pub(super) document: Option<usize>,
     pub(super) found: Vec<Mistake>,
 }
@@ -118,7 +118,7 @@ impl Problems {
     }
 }
 
-/// A name in any letter case, with whatever stands between its words: `memoryMib`, `memory_mib`, `Memory-MiB`.
+/// Drops case and separators, so that `memoryMib`, `memory_mib` and `Memory-MiB` are equal.
 fn bare(name: &str) -> String {
     name.chars().filter(|c| c.is_alphanumeric()).flat_map(char::to_lowercase).collect()
 }
@@ -133,10 +133,10 @@ impl Field {
         self.names().any(|own| bare(own) == name)
     }
 
-    /// A value in the API's JSON; null for none, and for what is not understood.
+    /// Converts a value to the API's JSON; null if it is empty or invalid.
     fn read(&self, kind: &Kind, node: &Node, at: &str, problems: &mut Problems) -> Json {
         if let (Kind::Fields([only]), Value::Text(_)) = (kind, &node.value) {
-            // `nat` is as good as `{network: nat}`.
+            // `nat` is short for `{network: nat}`.
             return json!({ (only.name): only.read(&only.kind, node, at, problems) });
         }
         match (kind, &node.value) {
@@ -191,7 +191,7 @@ impl Field {
 }
 
 impl Kind {
-    /// A value of one piece.
+    /// Parses a scalar.
     fn one(&self, text: &str) -> Option<Json> {
         match self {
             Kind::Text => Some(text.into()),
@@ -230,7 +230,7 @@ impl Kind {
     }
 }
 
-/// The fields of a node by their names in the API's JSON. What takes a field away is null.
+/// Converts a node's fields to the API's JSON. A cleared field is null.
 pub(super) fn read(
     fields: &'static [Field],
     node: &Node,
@@ -248,7 +248,7 @@ pub(super) fn read(
             problems.add(entry.line, &at, unknown(fields, &entry.name));
             continue;
         };
-        // As `vm get -o manifest` writes it.
+        // Under its API name the price is in millionths, as `vm get -o manifest` writes it.
         let is_micros = matches!(field.kind, Kind::Price) && bare(field.name) == bare(&entry.name);
         let kind = if is_micros { &Kind::Micros } else { &field.kind };
         let value = field.read(kind, &entry.value, &at, problems);
@@ -261,7 +261,7 @@ pub(super) fn read(
     read
 }
 
-/// What to do about a name that is no field here.
+/// Returns the message for an unknown field, with a suggestion.
 fn unknown(fields: &'static [Field], name: &str) -> String {
     for field in fields {
         if let Kind::Fields(within) = field.kind
@@ -325,7 +325,7 @@ mod tests {
         }
     }
 
-    /// Every field of a message of the API is here, and every field here is one of it.
+    /// Checks that `fields` are exactly the fields of the API message `M`.
     fn check<M: DeserializeOwned>(fields: &[Field]) {
         let unknown = |name: &str| match serde_json::from_value::<M>(json!({ name: null })) {
             Err(error) if error.to_string().starts_with("unknown field") => error.to_string(),

@@ -1,8 +1,8 @@
-//! Spaces in a manifest that look like others.
+//! Detects Unicode spaces in a manifest that look like ordinary ones.
 
 use super::tree::Mistake;
 
-/// The first space that YAML does not take for one, where it needs one: in text that was copied from a web page.
+/// Finds the first unusual space where YAML needs an ordinary one, as in text copied from a web page.
 pub(super) fn find(text: &str) -> Option<Mistake> {
     let strange = |c: char| {
         matches!(c, '\u{200b}' | '\u{feff}') || (c.is_whitespace() && !matches!(c, ' ' | '\t'))

@@ -1,8 +1,8 @@
-//! What files become, and what is said of them.
+//! Tests of parsing manifests, and of the error messages.
 
 use super::*;
 
-/// A VM with something of everything.
+/// A spec with a field of every type.
 fn old() -> v1::VmSpec {
     serde_json::from_value(json!({
         "vcpus": 4, "memoryMib": 512, "image": "tiny", "rootDiskMib": 900,
@@ -16,8 +16,8 @@ fn old() -> v1::VmSpec {
 }
 
 #[test]
-fn what_a_file_does_not_mention_stays() {
-    // A spec in a file, and where it makes the VM differ.
+fn unset_fields_keep_their_values() {
+    // A spec in a manifest, and the fields that it changes.
     let table = [
         ("{image: tiny}", json!({})),
         ("{image: tiny, vcpus: 4, memory_mib: 512}", json!({})),
@@ -67,7 +67,7 @@ fn a_new_vm_has_the_defaults_of_vm_create() {
 }
 
 #[test]
-fn what_is_not_understood_is_named() {
+fn errors_name_the_field_and_a_remedy() {
     let vm = |spec: &str| format!("kind: vm\nname: a\nspec: {spec}\n");
     let table = [
         (vm("{vcpu: 1}"), "line 3: vms[0].spec.vcpu: is not a field; did you mean `vcpus`?"),
@@ -124,7 +124,7 @@ fn what_is_not_understood_is_named() {
 }
 
 #[test]
-fn a_file_is_understood_as_people_and_scripts_write_it() {
+fn yaml_and_json_spellings_give_the_same_spec() {
     let expected = v1::VmSpec {
         vcpus: 2,
         memory_mib: 2048,
@@ -154,7 +154,7 @@ fn a_file_is_understood_as_people_and_scripts_write_it() {
 }
 
 #[test]
-fn what_is_written_is_taken_back() {
+fn written_manifests_parse_to_the_same_spec() {
     let long = "x y  ".repeat(50);
     let data = [
         "#cloud-config\nruncmd:\n  - [ls, \"a: b\"]\n\n",

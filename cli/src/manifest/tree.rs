@@ -1,5 +1,4 @@
-//! What a YAML or JSON file says, with its lines. Scalars keep their spelling: whoever knows the field knows what
-//! `01` and `yes` mean there.
+//! Parses YAML or JSON into a tree with line numbers. Scalars stay text: what `01` or `yes` means depends on the field.
 
 use std::{
     collections::{HashMap, HashSet},
@@ -8,7 +7,7 @@ use std::{
 
 use serde_saphyr::granit_parser::{Event, Options, Parser, ScalarStyle, ScanError, StrInput};
 
-/// What is wrong, and in which line.
+/// An error with its line number.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct Mistake {
     pub(crate) line: usize,
@@ -25,7 +24,7 @@ fn mistake<T>(line: usize, text: impl Into<String>) -> Result<T, Mistake> {
     Err(Mistake { line, text: text.into() })
 }
 
-/// A value, and where it stands.
+/// A value with its line number.
 #[derive(Clone, Debug)]
 pub(super) struct Node {
     pub(super) line: usize,
@@ -33,25 +32,25 @@ pub(super) struct Node {
 }
 
 impl Node {
-    /// What stands behind a name.
+    /// Returns the value of a key, ignoring case.
     pub(super) fn field(&self, name: &str) -> Option<&Node> {
         let Value::Fields(entries) = &self.value else { return None };
         entries.iter().find(|entry| entry.name.eq_ignore_ascii_case(name)).map(|it| &it.value)
     }
 }
 
-/// A value.
+/// A YAML value.
 #[derive(Clone, Debug)]
 pub(super) enum Value {
-    /// A text, a number or anything else of one piece, as it is spelled.
+    /// A scalar as written.
     Text(String),
     List(Vec<Node>),
     Fields(Vec<Entry>),
-    /// Nothing: `null`, `~`, or no value at all.
+    /// `null`, `~`, or no value at all.
     Null,
 }
 
-/// A name with its value.
+/// A key with its value.
 #[derive(Clone, Debug)]
 pub(super) struct Entry {
     pub(super) line: usize,
@@ -59,7 +58,7 @@ pub(super) struct Entry {
     pub(super) value: Node,
 }
 
-/// All documents of a file.
+/// Parses all documents of a file.
 pub(super) fn documents(text: &str) -> Result<Vec<Node>, Mistake> {
     let mut reader = Reader { events: events(text), anchors: HashMap::new(), nodes: 0 };
     let mut documents = Vec::new();
@@ -76,7 +75,7 @@ pub(super) fn documents(text: &str) -> Result<Vec<Node>, Mistake> {
     }
 }
 
-/// In which lines documents begin; an error if the text is no YAML.
+/// Returns the first line number of each document. Fails if the text is not YAML.
 pub(crate) fn beginnings(text: &str) -> Result<Vec<usize>, Mistake> {
     let mut lines = Vec::new();
     for event in events(text) {
@@ -103,9 +102,9 @@ fn no_yaml(error: &ScanError) -> Mistake {
 
 struct Reader<'a> {
     events: Parser<'a, StrInput<'a>>,
-    /// What aliases mean.
+    /// The anchored nodes by id, for aliases.
     anchors: HashMap<usize, Node>,
-    /// How many there are, with those that aliases repeat.
+    /// The number of nodes so far, including copies for aliases.
     nodes: usize,
 }
 
@@ -177,7 +176,7 @@ impl<'a> Reader<'a> {
                 return mistake(line, format!("`{name}` appears twice; remove one"));
             }
         }
-        // What is merged gives way to what is written here.
+        // Explicit keys override merged ones.
         while let Some(Node { line, value }) = merged.pop() {
             match value {
                 Value::Fields(fields) => {
@@ -192,7 +191,7 @@ impl<'a> Reader<'a> {
         Ok(entries)
     }
 
-    /// A few aliases of aliases would fill any memory.
+    /// Limits the number of nodes: nested aliases could otherwise exhaust memory.
     fn count(&mut self, nodes: usize, line: usize) -> Result<(), Mistake> {
         const NODES_MAX: usize = 4_000_000;
         self.nodes += nodes;

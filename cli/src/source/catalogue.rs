@@ -1,4 +1,4 @@
-//! Images by well-known name: where distributions publish them, and where they publish their sums.
+//! Well-known images: where distributions publish them and their checksums.
 
 use std::path::Path;
 
@@ -18,9 +18,9 @@ use crate::{
     output::{Column, Output, at, column, wide},
 };
 
-/// The images; the file says what its fields mean.
+/// The catalogue. The file documents its fields.
 const CATALOGUE: &str = include_str!("catalogue.toml");
-/// Names that are proposed to who gives one that is not known.
+/// How many names to suggest for an unknown one.
 const PROPOSALS: usize = 3;
 
 #[derive(Deserialize)]
@@ -74,7 +74,7 @@ pub(crate) fn show(output: &Output, mirrors: &Mirrors) -> Result<()> {
     output.rows(&all(mirrors)?.iter().map(row).collect::<Vec<_>>(), COLUMNS)
 }
 
-/// All well-known images, each with the server that is to be asked for it.
+/// Returns all well-known images, with mirrors applied.
 fn all(mirrors: &Mirrors) -> Result<Vec<Published>> {
     let catalogue: Catalogue =
         toml::from_str(CATALOGUE).context("cannot read the image catalogue")?;
@@ -109,10 +109,10 @@ fn all(mirrors: &Mirrors) -> Result<Vec<Published>> {
     Ok(images)
 }
 
-/// The image that is meant by a name such as `debian:13`, `Debian 13`, `debian/trixie` or `debian`.
+/// Finds an image by a name such as `debian:13`, `Debian 13`, `debian/trixie` or `debian`.
 ///
 /// # Errors
-/// When there is none, with the names that are most like it.
+/// If there is none. The message suggests similar names.
 pub(crate) fn find(name: &str, mirrors: &Mirrors) -> Result<Published> {
     let images = all(mirrors)?;
     let asked = name.to_lowercase();
@@ -165,8 +165,8 @@ impl Published {
         format!("{}/{folder}{}", self.base, self.sums)
     }
 
-    /// Brings the disk here and proves it with the sum that is given, or else with the one that is published. It comes
-    /// with its origin: its name, its address and its sum.
+    /// Downloads the disk and verifies it with the given checksum, or else the published one. Also returns its origin:
+    /// name, URL and checksum.
     pub(crate) async fn get(&self, given: Option<Sum>) -> Result<(Local, String)> {
         if given.is_none() && may_change_on_the_way(&self.base) {
             bail!(
@@ -183,7 +183,7 @@ impl Published {
             };
             let source = Source::new(None, self.url());
             match source.get(Some(sum.clone())).await {
-                // A new build may have been published between the sum and the disk.
+                // A new build may have been published between the two downloads.
                 Err(error) if is_first && error.is::<WrongSum>() => is_first = false,
                 Err(error) if given.is_none() && error.is::<WrongSum>() => {
                     return Err(error.context(format!(

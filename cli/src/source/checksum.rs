@@ -1,22 +1,22 @@
-//! Sums of files as they are published: bare, as a line, or in a file of them, which may be signed.
+//! Parses published checksums: a bare one, a line, or a list that may be signed.
 
 use std::fmt;
 
 use sha2::Digest;
 
-/// A file is not the one that its sum was made of.
+/// A file does not match its checksum.
 #[derive(Debug, thiserror::Error)]
 #[error("{0}")]
 pub(crate) struct WrongSum(pub(crate) String);
 
-/// A sum that a file must have.
+/// The expected checksum of a file.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Sum {
     pub(crate) kind: Kind,
     hex: String,
 }
 
-/// As `--checksum` takes it.
+/// The format that `--checksum` accepts.
 impl fmt::Display for Sum {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let kind = match self.kind {
@@ -27,7 +27,7 @@ impl fmt::Display for Sum {
     }
 }
 
-/// How a sum is made. The later one is the stronger.
+/// The hash algorithms, the weaker one first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Kind {
     Sha256,
@@ -44,7 +44,7 @@ impl Kind {
 }
 
 impl Sum {
-    /// A sum of so many digits.
+    /// Infers the algorithm from the number of digits.
     fn of(hex: &str) -> Result<Sum, String> {
         let kind = match hex.len() {
             64 => Kind::Sha256,
@@ -56,18 +56,18 @@ impl Sum {
         Ok(Sum { kind, hex: hex.to_ascii_lowercase() })
     }
 
-    /// The sum that a text has for the file of that name: a bare sum, one with its kind in front, a line, or many lines
-    /// as `sha256sum`, `sha512sum` and their BSD cousins write them.
+    /// Finds a file's checksum in a text: a bare checksum, one with its algorithm in front, or lines in the GNU or BSD
+    /// format of `sha256sum` and `sha512sum`.
     ///
     /// # Errors
-    /// What is wrong with the text, to follow its name.
+    /// If there is none, or they conflict. The message is meant to follow the text's name.
     pub(crate) fn pick(text: &str, file: &str) -> Result<Sum, String> {
         let signed = text.split("-----BEGIN PGP SIGNATURE-----").next().unwrap_or_default();
         let lines: Vec<(&str, &str)> = signed.lines().filter_map(read).collect();
         let named: Vec<_> = lines.iter().filter(|(_, name)| last_step(name) == file).collect();
         let candidates = match (named.as_slice(), lines.as_slice()) {
             (_, []) => return Err("has no checksum in it".to_owned()),
-            // Who gives one sum means that one, whatever the file was called when it was made.
+            // A single checksum applies even if it names another file.
             ([], [only]) => vec![only],
             ([], many) => {
                 let names: Vec<_> = many.iter().take(3).map(|(_, name)| *name).collect();
@@ -89,7 +89,7 @@ impl Sum {
         Ok(sum.clone())
     }
 
-    /// Whether it is the one of what went into the hashers.
+    /// Compares it with the checksum of the hashed data.
     pub(crate) fn found_by(&self, hashers: &Hashers) -> Result<(), String> {
         let found = match self.kind {
             Kind::Sha256 => hex(&hashers.sha256.clone().finalize()),
@@ -102,7 +102,7 @@ impl Sum {
     }
 }
 
-/// A line: its sum, and the name of the file if it has one.
+/// Parses a line into checksum and file name. The name may be empty.
 fn read(line: &str) -> Option<(&str, &str)> {
     let line = line.trim().trim_start_matches('\u{feff}');
     let is_sum = |text: &str| text.len() >= 32 && text.bytes().all(|byte| byte.is_ascii_hexdigit());
@@ -114,18 +114,18 @@ fn read(line: &str) -> Option<(&str, &str)> {
     is_sum(hex).then(|| (hex, name.trim_start().trim_start_matches('*')))
 }
 
-/// The name of a file without its folders, or of what an address leads to.
+/// Returns the file name in a path or URL.
 pub(crate) fn last_step(path: &str) -> &str {
     let path =
         if path.contains("://") { path.split(['?', '#']).next().unwrap_or(path) } else { path };
     path.rsplit('/').next().unwrap_or(path)
 }
 
-/// What makes sums of what is written to it.
+/// Computes the checksums and size of a stream.
 #[derive(Clone, Default)]
 pub(crate) struct Hashers {
     sha256: sha2::Sha256,
-    /// Only fed when somebody wants to know it.
+    /// Updated only if `wants_sha512` is set.
     sha512: sha2::Sha512,
     pub(crate) wants_sha512: bool,
     pub(crate) size_bytes: u64,
@@ -157,7 +157,7 @@ mod tests {
     fn sums_are_found_as_they_are_published() {
         let (a, b, long) = ("a1".repeat(32), "b2".repeat(32), "c3".repeat(64));
         let table = [
-            // A bare sum, with its kind, as a line, and of a file that was renamed since.
+            // A checksum that is bare, has its algorithm, is in a line, or is for a renamed file.
             (a.clone(), Ok(&a)),
             (a.to_uppercase(), Ok(&a)),
             (format!("sha256:{a}"), Ok(&a)),
@@ -198,7 +198,7 @@ mod tests {
     }
 
     #[test]
-    fn names_are_the_last_step() {
+    fn file_name_is_the_last_path_segment() {
         let table = [
             ("disk.qcow2", "disk.qcow2"),
             ("./a/disk.qcow2", "disk.qcow2"),

@@ -1,5 +1,5 @@
-//! Files from the web. They come to the machine of whoever runs the command and go on to the cluster
-//! from there: no node ever opens a connection that a request names.
+//! Downloads files to the user's machine, from where they are uploaded to the cluster. So no node ever connects to an
+//! address that a request names.
 
 use std::{io::Write, net::IpAddr, time::Duration};
 
@@ -10,13 +10,13 @@ use tempfile::NamedTempFile;
 use crate::progress::Transfer;
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(15);
-/// Longest wait for the next piece.
+/// The longest wait for the next chunk.
 const SILENCE_MAX: Duration = Duration::from_secs(60);
 
-/// Bytes of a text, such as a list of sums.
+/// The size limit for a text, such as a checksum list.
 const TEXT_BYTES_MAX: usize = 4 << 20;
 
-/// What a URL leads to, in a file that goes when it is dropped.
+/// Downloads a URL to a temporary file.
 pub(crate) async fn to_file(url: &str) -> Result<NamedTempFile> {
     let mut answer = get(url, Policy::default()).await?;
     let mut file = NamedTempFile::new().context("cannot create a temporary file")?;
@@ -31,7 +31,7 @@ pub(crate) async fn to_file(url: &str) -> Result<NamedTempFile> {
     Ok(file)
 }
 
-/// Whether somebody could change what comes from there: it has no TLS, and is not of this machine.
+/// Whether a download could be tampered with: the URL has no TLS and is not a loopback address.
 pub(crate) fn may_change_on_the_way(url: &str) -> bool {
     let parsed = reqwest::Url::parse(url).ok();
     let host = parsed.as_ref().and_then(reqwest::Url::host_str).unwrap_or_default();
@@ -40,7 +40,7 @@ pub(crate) fn may_change_on_the_way(url: &str) -> bool {
     !is_here && !url.starts_with("https://")
 }
 
-/// Follows a redirect only to where nobody can change what comes.
+/// Follows a redirect only if its target cannot be tampered with.
 fn unforged(attempt: Attempt<'_>) -> Action {
     const REDIRECTS_MAX: usize = 10;
     if attempt.previous().len() > REDIRECTS_MAX {
@@ -52,7 +52,7 @@ fn unforged(attempt: Attempt<'_>) -> Action {
     }
 }
 
-/// The text that a URL leads to. It proves what else is downloaded.
+/// Downloads a checksum list. Other downloads are verified with it, so redirects must be safe.
 pub(crate) async fn text(url: &str) -> Result<String> {
     let (mut answer, mut text) = (get(url, Policy::custom(unforged)).await?, Vec::new());
     while let Some(piece) =
@@ -67,12 +67,12 @@ pub(crate) async fn text(url: &str) -> Result<String> {
 }
 
 async fn get(url: &str, redirects: Policy) -> Result<reqwest::Response> {
-    // Another part of the program may have chosen it before; it is the same one.
+    // Fails if the provider is installed already, which is harmless.
     let _ = rustls::crypto::ring::default_provider().install_default();
     let client = reqwest::Client::builder()
         .connect_timeout(CONNECT_TIMEOUT)
         .read_timeout(SILENCE_MAX)
-        // What began with TLS does not go on without.
+        // Never follow a redirect from https to http.
         .https_only(url.starts_with("https://"))
         .redirect(redirects)
         .user_agent(concat!("novacron/", env!("CARGO_PKG_VERSION")))

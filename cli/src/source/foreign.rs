@@ -1,5 +1,5 @@
-//! Disks in the formats of other hypervisors, and in their archives. Nodes take qcow2 and raw disks only, so `qemu-img`
-//! makes the others qcow2 on this machine.
+//! Converts disks from other hypervisors' formats and archives. Nodes accept only qcow2 and raw disks, so `qemu-img`
+//! converts the others on this machine.
 
 mod archive;
 mod extent;
@@ -21,8 +21,8 @@ pub(crate) use archive::{description, is_archive};
 use extent::Extent;
 use format::Format;
 
-/// The disk of a file as qcow2; nothing if nodes take the file as it is. `expect_caller` is asked all the time, and an
-/// error of it ends the work.
+/// Converts a disk to qcow2; `None` if nodes accept the file unchanged. `expect_caller` is polled, and its error
+/// cancels the work.
 pub(crate) fn to_qcow2(
     source: &Source,
     path: &Path,
@@ -39,7 +39,7 @@ pub(crate) fn to_qcow2(
     }
     let format = Format::of(&head, &file.tail().with_context(unreadable)?);
     let format = match format.map_err(|why| refused(from, &why))? {
-        // Without qemu-img it is taken as it is: a raw disk, and a header behind it that does no harm.
+        // Without qemu-img, upload it unchanged: it is a raw disk with a harmless footer.
         Some(Format::FixedVhd) if !qemu_img::is_installed() => return Ok(None),
         Some(format) => format,
         None if source.shrink
@@ -53,12 +53,12 @@ pub(crate) fn to_qcow2(
     qemu_img::convert(from, &file, format, expect_caller).map(Some)
 }
 
-/// An error that begins with the file's name; `FILE` stands for it in what is said.
+/// Returns an error that begins with the file's name. `FILE` in `why` is replaced with that name.
 fn refused(from: &str, why: &str) -> anyhow::Error {
     anyhow!("{from} {}", why.replace("FILE", last_step(from)))
 }
 
-/// A disk where it lies in its archive. If it is packed there, it is unpacked first.
+/// Converts a disk without extracting it from its archive, unless it has to be decompressed first.
 fn of_archive(
     name: &str,
     mut disk: Extent,
@@ -95,7 +95,7 @@ fn of_archive(
     converted
 }
 
-/// The format of a disk that nodes would take by itself.
+/// Checks a qcow2 or raw disk, and returns its format.
 fn plain(head: &[u8], size: u64) -> Result<Format, String> {
     let part = Content::of(head).disk()?;
     content::check(part, head, size)?;

@@ -1,4 +1,4 @@
-//! Packed disks, unpacked on their way into the cluster.
+//! Decompresses disks before they are uploaded.
 
 use std::{
     fs::File,
@@ -13,7 +13,7 @@ use liblzma::{
 
 use super::checksum::Hashers;
 
-/// Memory that a packed file may ask for, bytes: `xz -9` asks for 65 MiB.
+/// The decompressor's memory limit, bytes. `xz -9` needs 65 MiB.
 const MEMORY_BYTES_MAX: u64 = 512 << 20;
 const PIECE_BYTES: usize = 1 << 20;
 
@@ -25,16 +25,16 @@ fn reader(packing: Packing, file: impl Read + 'static) -> io::Result<Box<dyn Rea
             let stream = Stream::new_stream_decoder(MEMORY_BYTES_MAX, CONCATENATED)?;
             Box::new(XzDecoder::new_stream(file, stream))
         }
-        // It takes windows of up to 128 MiB by itself.
+        // zstd limits its window to 128 MiB by default.
         Packing::Zstd => Box::new(zstd::Decoder::with_buffer(file)?),
     })
 }
 
-/// Unpacks a file into another one. What is zero in it takes no space there: most of a raw disk is. `advance` hears how
-/// many bytes more have come, and an error of it ends the work.
+/// Decompresses into a sparse file, since most of a raw disk is zeros. `advance` gets the size of each chunk, and its
+/// error cancels the work.
 ///
 /// # Errors
-/// When it cannot be unpacked, or there is no room for it.
+/// If the data is corrupt or the output cannot be written.
 pub(crate) fn unpack(
     packing: Packing,
     from: impl Read + 'static,
@@ -68,7 +68,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_was_packed_comes_out_again() {
+    fn compressed_disks_are_unpacked() {
         let mut disk = vec![0; 3 << 20];
         disk[5..9].copy_from_slice(b"boot");
         disk[2 << 20] = 7;

@@ -1,4 +1,4 @@
-//! User data, as cloud-init will take them.
+//! Reads user data, and checks that cloud-init will accept it.
 
 use std::{io::Read, path::Path};
 
@@ -10,18 +10,17 @@ use crate::{
     text::decode,
 };
 
-/// The beginnings by which every version of cloud-init knows what user data are. It ignores all else, unless it is a
-/// MIME message.
+/// The prefixes that every version of cloud-init recognizes. It ignores anything else, except MIME messages.
 const KNOWN: &[&str] =
     &["#cloud-config", "#!", "#include", "#cloud-boothook", "#part-handler", "## template: jinja"];
 
-/// What a file holds. Text becomes UTF-8 without a byte-order mark, which would hide the first line from cloud-init.
+/// Reads a file. Text becomes UTF-8 without a byte-order mark, which would hide the first line from cloud-init.
 pub(crate) fn read(path: &Path) -> Result<Vec<u8>> {
     let data = std::fs::read(path).with_context(|| format!("cannot read {}", path.display()))?;
     Ok(decode(&data).map_or(data, String::into_bytes))
 }
 
-/// The same, looked over: a warning is printed.
+/// Reads and checks user data, and prints any warning.
 pub(super) fn read_and_check(path: &Path) -> Result<Vec<u8>> {
     let data = read(path)?;
     match check(&data) {
@@ -35,10 +34,10 @@ pub(super) fn read_and_check(path: &Path) -> Result<Vec<u8>> {
     Ok(data)
 }
 
-/// A warning if cloud-init would ignore the data.
+/// Returns a warning if cloud-init would ignore the data.
 ///
 /// # Errors
-/// When they say that they are YAML, and are not.
+/// If the data begins with `#cloud-config` but is not a single valid YAML document.
 pub(crate) fn check(data: &[u8]) -> Result<Option<String>, Mistake> {
     if data.starts_with(b"\x1f\x8b") {
         return Ok(packed(data));
@@ -57,7 +56,7 @@ pub(crate) fn check(data: &[u8]) -> Result<Option<String>, Mistake> {
 }
 
 fn packed(data: &[u8]) -> Option<String> {
-    /// Enough for what is looked at.
+    /// Only the start is checked.
     const BYTES: u64 = 4096;
     let mut text = Vec::new();
     match flate2::read::MultiGzDecoder::new(data).take(BYTES).read_to_end(&mut text) {
@@ -91,7 +90,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_cloud_init_ignores_is_noticed() {
+    fn data_that_cloud_init_ignores_gets_a_warning() {
         let gzip = |text: &str| {
             let mut gzip = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::fast());
             gzip.write_all(text.as_bytes()).unwrap();
@@ -130,7 +129,7 @@ mod tests {
     }
 
     #[test]
-    fn a_mark_that_hides_the_first_line_is_dropped() {
+    fn byte_order_mark_is_dropped() {
         let file = tempfile::NamedTempFile::new().unwrap();
         for (data, expected) in [
             (&b"\xef\xbb\xbf#!/bin/sh\n"[..], &b"#!/bin/sh\n"[..]),

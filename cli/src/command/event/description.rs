@@ -1,12 +1,12 @@
-//! Events in words: a row for each object that an entry of the log changed.
+//! Turns events into table rows: one for each object that a log entry changed.
 
 use client::v1;
 use serde_json::{Value, json};
 
-/// A revision without the cluster's epoch, which stands before it.
+/// The mask for a revision without the epoch, which is in the high 16 bits.
 pub(super) const REVISION_MAX: u64 = 0xffff_ffff_ffff;
 
-/// What a change is about, as people see it: kind and name. An operation is about its VM or host.
+/// Returns the kind and name to show for a change. An operation is shown under its VM or host.
 pub(super) fn subject(change: &v1::Change) -> (&str, &str) {
     let operation = change.operation.as_ref();
     match operation {
@@ -17,7 +17,7 @@ pub(super) fn subject(change: &v1::Change) -> (&str, &str) {
     }
 }
 
-/// Its name. Nodes of an older version do not say it.
+/// Returns the object's name. Older nodes do not set `Change::name`.
 fn name(change: &v1::Change) -> &str {
     let known = [
         Some(&change.name),
@@ -29,14 +29,14 @@ fn name(change: &v1::Change) -> &str {
     known.into_iter().flatten().find(|name| !name.is_empty()).map_or("", String::as_str)
 }
 
-/// The rows of an event. What became of an object and of the operation on it is one row.
+/// Returns the rows of an event. An object and the operation on it share one row.
 pub(super) fn rows(event: &v1::Event) -> Vec<Value> {
     let mut rows: Vec<Value> = Vec::new();
-    // Operations come last: they say more than that something has changed.
+    // Operations come last, so that their verb replaces a mere "changed".
     let (operations, others): (Vec<&v1::Change>, Vec<&v1::Change>) =
         event.changes.iter().partition(|change| change.kind == "operation");
     for change in others.into_iter().chain(operations) {
-        // The cluster forgets old operations by itself.
+        // The cluster prunes old operations by itself.
         if change.kind == "operation" && change.deleted {
             continue;
         }
@@ -62,7 +62,7 @@ pub(super) fn rows(event: &v1::Event) -> Vec<Value> {
     rows
 }
 
-/// Puts what an operation says into the row of its object.
+/// Merges an operation's row into that of its object.
 fn merge(row: &mut Value, operation: Value) {
     if row["event"] == "changed" {
         row["event"] = operation["event"].clone();
@@ -72,7 +72,7 @@ fn merge(row: &mut Value, operation: Value) {
     }
 }
 
-/// What happened, in a word or two.
+/// Returns a short verb for the change.
 fn verb(change: &v1::Change) -> String {
     let Some(operation) = &change.operation else {
         return match (change.verb.as_str(), change.deleted) {
@@ -92,7 +92,7 @@ fn verb(change: &v1::Change) -> String {
     }
 }
 
-/// What was done when an operation of this kind is.
+/// Returns the verb for a completed operation of this kind.
 fn done(kind: &str) -> &str {
     match kind {
         "create" => "ready",
@@ -113,7 +113,7 @@ fn done(kind: &str) -> &str {
     }
 }
 
-/// How the object is since then.
+/// Describes the object's state after the change.
 fn details(change: &v1::Change) -> String {
     if let Some(vm) = &change.vm {
         let place = if vm.host.is_empty() { String::new() } else { format!(" on {}", vm.host) };
@@ -134,7 +134,7 @@ fn details(change: &v1::Change) -> String {
     change.lock.as_ref().map(|lock| format!("held by {}", lock.owner)).unwrap_or_default()
 }
 
-/// Rows that come one by one stand under each other too.
+/// Pads cells to fixed widths, so that rows printed one at a time line up.
 pub(super) fn align(row: &mut Value) {
     for (field, width) in [("kind", 10), ("name", 20), ("event", 18), ("by", 12)] {
         let text = row[field].as_str().filter(|text| !text.is_empty()).unwrap_or("-");
@@ -175,7 +175,7 @@ mod tests {
     }
 
     #[test]
-    fn an_event_is_told_in_words() {
+    fn events_become_readable_rows() {
         let check = |changes: Vec<v1::Change>, expected: &[&str]| {
             let event = v1::Event { author: "node:1".to_owned(), changes, ..Default::default() };
             let told = rows(&event).into_iter().map(|row| {
@@ -207,7 +207,7 @@ mod tests {
             vec![change("image", "tiny", "deleted"), change("credential", "bob", "revoked")],
             &["image|tiny|deleted|alice|", "credential|bob|revoked|alice|"],
         );
-        // A node of an older version.
+        // An event from an older node.
         let old = v1::Change { by: String::new(), ..change("token", "", "") };
         check(vec![old], &["token|01a2|changed|node:1|"]);
     }

@@ -1,4 +1,4 @@
-//! `host foreign`: VMs and machines on a host that are not the cluster's.
+//! `host foreign`: VMs and machines on a host that the cluster does not manage.
 
 use anyhow::Result;
 use client::v1::{self, hosts_client::HostsClient};

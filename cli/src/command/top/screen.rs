@@ -1,4 +1,4 @@
-//! What stands on the screen.
+//! Draws the screen of `novacron top`.
 
 use anyhow::Result;
 use clap::ValueEnum;
@@ -57,19 +57,19 @@ impl View {
     }
 }
 
-/// The screen.
+/// The data and the view settings.
 pub(super) struct Screen {
     pub(super) view: View,
     pub(super) filter: String,
     /// Whether keys go into the filter.
     pub(super) types: bool,
     pub(super) reversed: bool,
-    /// The column by which rows are sorted; none as they come.
+    /// The sort column; `None` keeps the API's order.
     sorted: Option<usize>,
     /// The first row that is shown.
     pub(super) top: usize,
     seen: Seen,
-    /// Why nothing newer was seen.
+    /// The error of the last refresh, if it failed.
     failed: Option<String>,
 }
 
@@ -87,7 +87,7 @@ impl Screen {
         }
     }
 
-    /// Takes what was seen; what was seen before stays while nobody answers.
+    /// Stores a new sample. After an error the previous one stays on the screen.
     pub(super) fn show(&mut self, seen: Result<Seen>) {
         match seen {
             Ok(seen) => (self.seen, self.failed) = (seen, None),
@@ -113,7 +113,7 @@ impl Screen {
         self.top = self.top.saturating_add_signed(rows).min(last);
     }
 
-    /// The cells of the rows that are to be seen, in their order.
+    /// Returns the cells of all rows, filtered and sorted.
     fn rows(&self) -> Vec<Vec<String>> {
         let nodes: Vec<Value>;
         let rows = match self.view {
@@ -128,7 +128,7 @@ impl Screen {
         };
         let columns = self.view.columns();
         let mut rows: Vec<&Value> = rows.iter().collect();
-        // Stable: each half stays as it came.
+        // Finished operations go last. The sort is stable.
         rows.sort_by_key(|row| {
             let status = row["status"].as_str().unwrap_or_default();
             self.view == View::Operations && matches!(status, "done" | "rolled_back")
@@ -182,7 +182,7 @@ impl Screen {
         let hosts_part = Span::from(format!("{hosts_ready}/{hosts} hosts"));
         let hosts_part = if hosts_ready < hosts { hosts_part.red() } else { hosts_part };
         let gap = || Span::from("  ");
-        // Only the leader hears of all voters.
+        // Only the leader knows which voters are reachable.
         let losable = match answered_by == &self.seen.cluster.leader {
             true => format!("voters that can fail: {losable}").into(),
             false => format!("as {answered_by} sees it").into(),
@@ -249,9 +249,9 @@ impl Screen {
             .dim()
     }
 
-    /// One screen as text, as high as it needs to be.
+    /// Renders one screen as text, tall enough for all rows.
     pub(super) fn text(&self, columns: u16) -> String {
-        /// Besides rows: head, tabs, columns' heads, foot.
+        /// Lines besides the rows: head, tabs, column headers, foot.
         const AROUND: usize = 4;
         let rows = u16::try_from(self.rows().len() + AROUND).unwrap_or(u16::MAX);
         let Ok(mut terminal) = Terminal::new(TestBackend::new(columns, rows.min(1_000)));
@@ -265,7 +265,7 @@ impl Screen {
     }
 }
 
-/// What is wrong is seen from afar.
+/// Colours a cell that has a status.
 fn cell_of(text: &str) -> Cell<'static> {
     let color = match text {
         "running" | "ready" | "done" | "leader" => Some(Color::Green),
@@ -282,7 +282,7 @@ fn cell_of(text: &str) -> Cell<'static> {
     }
 }
 
-/// Numbers by what they are, with or without a unit; all else as text.
+/// Compares cells by their leading numbers if both have one, else as text.
 fn by_number(a: &str, b: &str) -> std::cmp::Ordering {
     let number = |text: &str| -> Option<f64> {
         let end = text.find(|c: char| !(c.is_ascii_digit() || c == '.')).unwrap_or(text.len());
@@ -334,7 +334,7 @@ mod tests {
         screen
     }
 
-    /// The first cells of the rows after some keys.
+    /// Checks the first column after pressing `keys`.
     fn check(keys: &[KeyCode], expected: &[&str]) {
         let mut screen = screen();
         for key in keys {
@@ -369,7 +369,7 @@ mod tests {
     }
 
     #[test]
-    fn a_screen_is_as_it_was_drawn() {
+    fn screen_is_rendered_and_survives_a_failed_refresh() {
         let mut screen = screen();
         screen.sort_by_next();
         let expected = "\

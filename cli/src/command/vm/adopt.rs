@@ -1,4 +1,4 @@
-//! `vm adopt`: a VM that was on a host, or at a provider, before the cluster knew it.
+//! `vm adopt`: takes over a foreign VM on a host or at a provider.
 
 use anyhow::Result;
 use clap::Args;

@@ -1,4 +1,4 @@
-//! A guest's serial console: what it wrote, and typing at it.
+//! `vm logs` and `vm console`: a guest's serial console.
 
 use std::{
     io::{IsTerminal, Write},
@@ -13,12 +13,12 @@ use tokio_stream::wrappers::ReceiverStream;
 
 use crate::{Session, call};
 
-/// Ctrl-]: as at virsh and telnet.
+/// Ctrl-], as in virsh and telnet.
 const ESCAPE: u8 = 0x1d;
-/// How long the answers to the last of what came from a pipe are waited for.
+/// How long to wait for more output after piped input has ended.
 const LINGER: Duration = Duration::from_secs(2);
 
-/// The terminal passes every key on; it is given back as it was.
+/// Keeps the terminal in raw mode until dropped.
 struct Raw;
 
 impl Raw {
@@ -34,15 +34,15 @@ impl Drop for Raw {
     }
 }
 
-/// What ended the typing.
+/// Why the input ended.
 enum End {
     /// The escape key.
     Left,
-    /// The end of what is piped in.
+    /// The end of piped input.
     Piped,
 }
 
-/// Shows what the guest wrote, and with `follow` goes on as it writes.
+/// Prints the console log. With `follow`, keeps polling for more.
 pub(crate) async fn logs(session: &Session, project: &str, name: &str, follow: bool) -> Result<()> {
     const PAUSE: Duration = Duration::from_millis(500);
     let mut offset = 0;
@@ -67,7 +67,7 @@ pub(crate) async fn logs(session: &Session, project: &str, name: &str, follow: b
     }
 }
 
-/// Types at it.
+/// Connects standard input and output to the console.
 pub(crate) async fn attach(session: &Session, project: &str, vm: &str) -> Result<()> {
     let (typed, messages) = mpsc::channel(16);
     let first = v1::AttachConsoleRequest {
@@ -118,13 +118,13 @@ pub(crate) async fn attach(session: &Session, project: &str, vm: &str) -> Result
     drop(raw);
     if terminal {
         eprintln!("\nDetached from VM {vm}.");
-        // A read of the terminal is under way and cannot be called back.
+        // A blocking read of the terminal is pending and cannot be cancelled.
         std::process::exit(0);
     }
     Ok(())
 }
 
-/// Passes on what is typed.
+/// Forwards standard input to the console.
 async fn pass_on(typed: &mpsc::Sender<v1::AttachConsoleRequest>) -> Result<End> {
     let mut input = tokio::io::stdin();
     let mut buffer = [0; 4_096];

@@ -31,7 +31,7 @@ pub(super) async fn run(
     if confirm.asks() {
         let project = selection.project.of(session);
         confirm.ask(&question(session, &project, &vms).await?).await?;
-        // VMs that match the filter only by now were not confirmed.
+        // Delete only the confirmed VMs, not others that match the filter by now.
         selection.names = vms.into_iter().map(|vm| vm.name).collect();
         selection.selector = None;
     }
@@ -72,7 +72,7 @@ async fn question(session: &Session, project: &str, vms: &[v1::Vm]) -> Result<St
     Ok(lines.join("\n"))
 }
 
-/// Joins as many names as a user reads before answering, and counts the rest.
+/// Joins the first 10 names, and counts the rest.
 fn abridged(names: &[String]) -> String {
     const NAMED_MAX: usize = 10;
     let (named, rest) = names.split_at(names.len().min(NAMED_MAX));

@@ -107,12 +107,12 @@ fn joined(addresses: &BTreeSet<String>) -> String {
     addresses.iter().map(|address| plain(address)).collect::<Vec<_>>().join(", ")
 }
 
-/// Returns null for what is not YAML: cloud-init takes no address from that either.
+/// Parses YAML. Invalid text gives null: cloud-init takes no address from it either.
 fn yaml(text: &str) -> Value {
     if text.is_empty() { Value::Null } else { serde_saphyr::from_str(text).unwrap_or_default() }
 }
 
-/// Returns the IP and MAC addresses of the guest's own in a cloud-init network configuration of version 1 or 2.
+/// Returns the guest's own IP and MAC addresses in a cloud-init network configuration of version 1 or 2.
 fn fixed_addresses(network_config: &str) -> BTreeSet<String> {
     let mut found = BTreeSet::new();
     collect(&yaml(network_config), &mut found);

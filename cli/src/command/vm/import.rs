@@ -1,5 +1,5 @@
-//! VMs that come from other systems, by their files: the configuration says what the VM is like, and its boot disk
-//! becomes an image.
+//! `vm import`: creates a VM from the files of another system. The configuration becomes the spec, and the boot disk an
+//! image.
 
 mod machine;
 mod ovf;
@@ -27,7 +27,7 @@ use crate::{
 pub(crate) use machine::allowed;
 use machine::{Disk, Machine};
 
-/// Bytes of a configuration.
+/// The most bytes that are read of a configuration.
 const CONFIGURATION_BYTES_MAX: u64 = 4 << 20;
 
 /// A VM of another system.
@@ -65,7 +65,7 @@ const COLUMNS: &[Column] = &[
     column("BECOMES", |row| at(row, "becomes")),
 ];
 
-/// As much of a text as a column has room for.
+/// Truncates a text to 40 characters.
 fn shortened(text: &str) -> String {
     const LETTERS: usize = 40;
     match text.char_indices().nth(LETTERS) {
@@ -74,7 +74,7 @@ fn shortened(text: &str) -> String {
     }
 }
 
-/// What a configuration means, and where its boot disk is.
+/// The parsed configuration and the source of its boot disk.
 struct Plan {
     machine: Machine,
     boot_disk: Result<Source>,
@@ -121,7 +121,7 @@ impl Plan {
         Ok(Plan { machine, boot_disk })
     }
 
-    /// Refuses what would lose data without a word.
+    /// Refuses to leave data disks behind without `--boot-disk-only`.
     fn expect_whole(&self, import: &Import) -> Result<()> {
         let further = self.machine.disks.iter().skip(1).map(|disk| disk.key.as_str());
         let further = further.collect::<Vec<_>>().join(", ");
@@ -136,7 +136,7 @@ impl Plan {
     }
 }
 
-/// Reads a configuration, and whether it was in an archive, with its disks.
+/// Reads a configuration. Also returns whether it was in an archive with its disks.
 fn read(path: &Path) -> Result<(Machine, bool)> {
     let name = path.display();
     let unreadable = || format!("cannot read {name}");
@@ -161,8 +161,7 @@ fn read(path: &Path) -> Result<(Machine, bool)> {
     Ok((machine, is_archive))
 }
 
-/// The file of a disk: one that was given, or one beside the configuration. Whatever a configuration says, no file
-/// elsewhere is read.
+/// Finds a disk's file among those given, or beside the configuration. A configuration cannot name a file elsewhere.
 fn find(disk: &Disk, configuration: &Path, given: &[PathBuf]) -> Result<PathBuf> {
     let stem = |path: &Path| path.file_stem().unwrap_or_default().to_string_lossy().to_lowercase();
     let is_meant =
@@ -188,7 +187,7 @@ fn find(disk: &Disk, configuration: &Path, given: &[PathBuf]) -> Result<PathBuf>
     let configuration = configuration.display();
     let mut text =
         format!("the boot disk {key} ({place}) is not beside {configuration}; give its file too");
-    // As in local-lvm:vm-100-disk-0
+    // A Proxmox VE volume, such as local-lvm:vm-100-disk-0.
     if place.contains(':') {
         text.push_str(&format!(
             ". On the machine with Proxmox VE, `pvesm path {place}` shows where it is"
@@ -242,7 +241,7 @@ async fn expect_free(session: &Session, project: &str, name: &str) -> Result<()>
     }
 }
 
-/// Makes an image of a disk. Only the VM's project may use it, since it has all the data of the VM.
+/// Creates an image from a disk. Only the VM's project may use it, since it has all the VM's data.
 async fn add_image(session: &Session, project: &str, name: &str, disk: Source) -> Result<()> {
     session.expect_owner(project).await?;
     image::expect_free(session, project, name).await?;

@@ -8,7 +8,7 @@ use client::v1::{self, vms_client::VmsClient};
 use super::{MigrateFlags, Selection, get, list};
 use crate::{Session, call, exit::Exit, progress::goes_on, report};
 
-/// What is done with each VM.
+/// The action to apply to each VM.
 #[derive(Clone, Copy)]
 pub(super) enum Action<'a> {
     Start,
@@ -34,7 +34,7 @@ impl Action<'_> {
     }
 }
 
-/// The VMs that are selected, as they are now.
+/// Fetches the selected VMs.
 pub(super) async fn selected(session: &Session, selection: &Selection) -> Result<Vec<v1::Vm>> {
     let project = &selection.project.of(session);
     let Some(filter) = &selection.selector else {
@@ -44,7 +44,7 @@ pub(super) async fn selected(session: &Session, selection: &Selection) -> Result
         }
         return Ok(vms);
     };
-    // As from a variable that is not set.
+    // An empty filter probably comes from an unset shell variable.
     if filter.split(" AND ").all(|term| term.trim().is_empty()) {
         let message = "the filter is empty; `-l name:` selects all VMs";
         return Err(Exit::Usage(message.to_owned()).into());
@@ -64,7 +64,7 @@ pub(super) fn ensure_some(selection: &Selection) -> Result<()> {
     Ok(())
 }
 
-/// Asks for all first and waits afterwards, so that they happen side by side.
+/// Sends all requests before it waits, so that the operations run concurrently.
 pub(super) async fn each(
     session: &Session,
     selection: Selection,
@@ -94,10 +94,10 @@ pub(super) async fn each(
             }
             Err(error) => {
                 let (error, vm) = (anyhow::Error::from(error), format!("VM {name}"));
-                // Most refusals name it themselves.
+                // Most errors name the VM already.
                 let is_named = error.to_string().contains(&vm);
                 let error = if is_named { error } else { error.context(vm) };
-                // The last one is the command's own.
+                // The last error is returned, and earlier ones are printed.
                 if let Some(before) = failed.replace(error) {
                     tell(&before);
                 }

@@ -1,4 +1,4 @@
-//! Where a VM runs or would run, on what machine, and why not elsewhere.
+//! `vm why` and `vm create --dry-run`: where a VM runs or would run, and why not elsewhere.
 
 use anyhow::Result;
 use client::v1::{self, vms_client::VmsClient};
@@ -28,13 +28,13 @@ const COLUMNS: &[Column] = &[
     }),
 ];
 
-/// The columns for these hosts. Machines and prices are shown at once where one would be rented.
+/// Returns the columns. If any host would rent a machine, machines and prices are shown without `-o wide`.
 fn columns_of(hosts: &[v1::HostVerdict]) -> Vec<Column> {
     let is_rented = hosts.iter().any(|host| host.rental.is_some());
     COLUMNS.iter().map(|it| Column { wide: it.wide && !is_rented, ..*it }).collect()
 }
 
-/// Explains it for a VM that exists.
+/// Explains the placement of an existing VM.
 pub(super) async fn why(
     session: &Session,
     project: String,
@@ -46,7 +46,7 @@ pub(super) async fn why(
     if !answer.message.is_empty() {
         eprintln!("{}", plain(&answer.message));
     }
-    // Where it is already nothing is chosen.
+    // A VM that has a host needs no choice.
     if !answer.hosts.iter().any(|host| host.here)
         && let Some(choice) = choice(&answer.hosts)
     {
@@ -55,7 +55,7 @@ pub(super) async fn why(
     session.output.rows(&answer.hosts, &columns_of(&answer.hosts))
 }
 
-/// The same for a VM that does not exist yet. Nothing is created.
+/// Explains the placement of a new VM without creating it.
 pub(super) async fn dry_run(
     session: &Session,
     project: String,
@@ -88,7 +88,7 @@ pub(super) async fn dry_run(
     if row.host.is_empty() { Err(Exit::Stuck(plain(&row.message)).into()) } else { Ok(()) }
 }
 
-/// The host that would be chosen, and the runner-up, with what is rented there; nothing if no host fits.
+/// Describes the best host and the runner-up, with their rentals; `None` if no host fits.
 fn choice(hosts: &[v1::HostVerdict]) -> Option<String> {
     let mut fit = hosts.iter().filter(|host| host.fits).map(|host| match &host.rental {
         None => host.host.clone(),

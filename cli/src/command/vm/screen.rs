@@ -1,4 +1,4 @@
-//! A guest's screen: at a port of this machine, for any VNC viewer, or as a picture.
+//! `vm screen`: forwards a guest's screen to a local port for a VNC viewer, or saves a screenshot.
 
 use std::{
     net::{Ipv4Addr, SocketAddr},
@@ -22,11 +22,11 @@ use tonic::Streaming;
 use super::Project;
 use crate::Session;
 
-/// Viewers that are looked for, the most comfortable first.
+/// The viewers to look for, in order of preference.
 const VIEWERS: [&str; 3] = ["remote-viewer", "vncviewer", "gvncviewer"];
-/// What is typed for no viewer.
+/// The value of `--viewer` that starts none.
 const NONE: &str = "none";
-/// The first port of VNC. Some viewers count from it.
+/// The port of VNC display 0. Some viewers take a display number instead of a port.
 const FIRST_PORT: i32 = 5_900;
 
 /// Whose screen, and how it is shown.
@@ -53,7 +53,7 @@ pub(crate) async fn run(session: &Session, screen: Screen) -> Result<()> {
     if let Some(file) = screen.picture {
         return save(session, project, vm, &file).await;
     }
-    // Opened before anybody connects: what is refused is told at once.
+    // Connect before a viewer does, so that errors show at once.
     let line = Line::open(session, &project, &vm).await?;
     let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, screen.port)).await;
     let listener = listener.with_context(|| format!("cannot use port {}", screen.port))?;
@@ -75,7 +75,7 @@ async fn save(session: &Session, project: String, vm: String, file: &Path) -> Re
     std::fs::write(file, picture).with_context(|| format!("cannot write {}", file.display()))
 }
 
-/// Starts a viewer. Without one the port is there all the same.
+/// Starts a viewer. The port stays open even without one.
 fn start(wanted: Option<PathBuf>, address: SocketAddr) -> Result<Option<Child>> {
     let is_wanted = wanted.is_some();
     let program = match wanted {
@@ -99,7 +99,7 @@ fn start(wanted: Option<PathBuf>, address: SocketAddr) -> Result<Option<Child>> 
     viewer.map(Some).with_context(|| format!("cannot start {}", program.display()))
 }
 
-/// The first of these programs that is found in PATH.
+/// Returns the first of these programs that is in PATH.
 fn installed(programs: &[&str]) -> Option<PathBuf> {
     let path = std::env::var_os("PATH")?;
     let directories: Vec<PathBuf> = std::env::split_paths(&path).collect();
@@ -107,7 +107,7 @@ fn installed(programs: &[&str]) -> Option<PathBuf> {
     programs.iter().find(|program| found(program)).map(PathBuf::from)
 }
 
-/// How a viewer is told where the screen is.
+/// Formats the address as this viewer expects it.
 fn argument(viewer: &Path, address: SocketAddr) -> String {
     let (ip, port) = (address.ip(), address.port());
     match viewer.file_name().and_then(|name| name.to_str()) {
@@ -117,7 +117,7 @@ fn argument(viewer: &Path, address: SocketAddr) -> String {
     }
 }
 
-/// Connects whoever comes, until the viewer that was started is closed.
+/// Forwards each connection to the screen, until the viewer that was started is closed.
 async fn serve(
     session: &Session,
     project: &str,
@@ -160,7 +160,7 @@ async fn serve(
                 }
             }
         }
-        // A viewer may go on in the background.
+        // A viewer may continue in the background.
         if is_closed && has_come && connections.is_empty() {
             return Ok(());
         }
@@ -185,14 +185,14 @@ impl Line {
         Ok(Line { typed, shown: shown.into_inner() })
     }
 
-    /// Carries bytes between the screen and a viewer until one of them ends.
+    /// Copies bytes between the screen and a viewer until either closes.
     async fn carry(self, viewer: TcpStream) -> Result<()> {
         let Line { typed, mut shown } = self;
         let (mut from, mut to) = viewer.into_split();
         let typing = async {
             loop {
                 let mut data = Vec::with_capacity(16 << 10);
-                // Whoever closes the viewer has nothing to be told.
+                // Closing the viewer is not an error.
                 if !from.read_buf(&mut data).await.is_ok_and(|count| count > 0) {
                     return;
                 }
@@ -226,7 +226,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_viewer_is_told_the_port_in_its_own_way() {
+    fn each_viewer_gets_the_address_in_its_format() {
         let check = |viewer: &str, expected: &str| {
             let address = SocketAddr::from((Ipv4Addr::LOCALHOST, 40_123));
             assert_eq!(argument(Path::new(viewer), address), expected);
@@ -238,7 +238,7 @@ mod tests {
     }
 
     #[test]
-    fn a_viewer_is_found_where_programs_are() {
+    fn viewer_is_found_in_path() {
         assert_eq!(installed(&["no-such-viewer", "sh", "ls"]), Some("sh".into()));
         assert_eq!(installed(&["no-such-viewer"]), None);
     }

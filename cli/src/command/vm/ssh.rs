@@ -1,4 +1,4 @@
-//! SSH to guests: the cluster knows their addresses.
+//! `vm ssh`: runs ssh with a guest's address as the cluster knows it.
 
 use std::{net::IpAddr, os::unix::process::CommandExt, process::Command};
 
@@ -24,7 +24,7 @@ pub struct Ssh {
     command: Vec<String>,
 }
 
-/// Becomes ssh: its exit code is this command's.
+/// Replaces this process with ssh.
 pub(crate) async fn run(session: &Session, ssh: Ssh) -> Result<()> {
     let vm = vm::get(session, &ssh.project.of(session), &ssh.name).await?;
     let address = address(&vm)?;
@@ -32,7 +32,7 @@ pub(crate) async fn run(session: &Session, ssh: Ssh) -> Result<()> {
     Err(error).context("cannot run ssh: is it installed?")
 }
 
-/// The address to reach a guest at: one of IPv4 first, which more networks pass on.
+/// Chooses the guest's address. IPv4 comes first, since more networks route it.
 fn address(vm: &v1::Vm) -> Result<IpAddr> {
     let known = vm.addresses.iter().filter_map(|address| address.parse::<IpAddr>().ok());
     let is_local = |address: &IpAddr| match address {
@@ -91,7 +91,7 @@ mod tests {
     }
 
     #[test]
-    fn ssh_is_given_what_was_typed() {
+    fn user_and_command_are_passed_to_ssh() {
         let check = |login: Option<&str>, command: &[&str], expected: &[&str]| {
             let command = command.iter().map(ToString::to_string).collect();
             let found = arguments("10.0.0.7".parse().unwrap(), login.map(str::to_owned), command);

@@ -20,7 +20,7 @@ pub struct Project {
 }
 
 impl Project {
-    /// Its name.
+    /// Returns the given project, or the session's default.
     pub(crate) fn of(&self, session: &Session) -> String {
         self.project.as_deref().unwrap_or(session.project()).to_owned()
     }
@@ -315,7 +315,7 @@ pub enum Verb {
 }
 
 impl Verb {
-    /// Whether it changes all VMs that are selected.
+    /// Whether the command changes a selection of VMs.
     pub(crate) const fn changes_many(&self) -> bool {
         matches!(
             self,
@@ -330,7 +330,7 @@ impl Verb {
     }
 }
 
-/// A snapshot, as in `web/before-upgrade`.
+/// Parses `VM/SNAPSHOT`, such as `web/before-upgrade`.
 fn snapshot_of(text: &str) -> Result<(String, String), String> {
     let parts =
         text.split_once('/').filter(|(vm, snapshot)| !vm.is_empty() && !snapshot.is_empty());

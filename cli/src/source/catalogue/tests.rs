@@ -34,8 +34,8 @@ fn sums(build: u8) -> Vec<u8> {
     format!("{other}  {name}.raw\n{right}  {name}.qcow2\n").into_bytes()
 }
 
-/// A server on this machine. It answers each path with its contents, one after the other, and stays with the last. To a
-/// content that is an address it redirects.
+/// Starts a local HTTP server. Each path serves its contents in turn, and repeats the last. A content that is a URL
+/// becomes a redirect.
 fn serve(contents: Vec<(String, Vec<Vec<u8>>)>) -> String {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let address = listener.local_addr().unwrap();
@@ -70,24 +70,24 @@ fn serve(contents: Vec<(String, Vec<Vec<u8>>)>) -> String {
 }
 
 #[tokio::test]
-async fn a_disk_is_the_one_that_was_published() {
+async fn downloads_are_verified_with_the_published_checksum() {
     let page = b"<!doctype html><title>Log in</title>".to_vec();
     let (page_sum, old, new) = (sha512(&page), sha512(&disk(1)), sha512(&disk(2)));
     let (old, new) = (old.as_str(), new.as_str());
-    // Lists of sums, disks, the sum that is given, and the build that comes or what is complained of.
+    // Checksum lists, disks, the given checksum, and the expected build or words of the error.
     type Row<'a> = (Vec<Vec<u8>>, Vec<Vec<u8>>, Option<&'a str>, Result<u8, Vec<&'a str>>);
     let table: Vec<Row<'_>> = vec![
         (vec![sums(1)], vec![disk(1)], None, Ok(1)),
-        // A new build is published between the sum and the disk.
+        // A new build is published between the two downloads.
         (vec![sums(1), sums(2)], vec![disk(2)], None, Ok(2)),
         (vec![sums(2)], vec![disk(1), disk(2)], None, Ok(2)),
         (vec![sums(2)], vec![disk(1)], None, Err(vec![old, new, "SHA512SUMS", "try again later"])),
         (vec![], vec![disk(1)], None, Err(vec!["no published checksum", "404", "--checksum"])),
         (vec![page.clone()], vec![disk(1)], None, Err(vec!["SHA512SUMS has no checksum in it"])),
         (vec![sums(1)], vec![], None, Err(vec!["qcow2", "404"])),
-        // Sums that somebody could forge are not asked for.
+        // A redirect to a checksum list without TLS is not followed.
         (vec![b"http://mirror.invalid/a".to_vec()], vec![disk(1)], None, Err(vec!["without TLS"])),
-        // What is given needs no list, and is never read anew.
+        // A given checksum needs no list, and a mismatch is not retried.
         (vec![], vec![disk(1)], Some(old), Ok(1)),
         (vec![sums(1)], vec![disk(1), disk(2)], Some(new), Err(vec![old, new])),
         (vec![], vec![page.clone()], Some(&page_sum), Err(vec!["is a web page"])),
@@ -116,7 +116,7 @@ async fn a_disk_is_the_one_that_was_published() {
 }
 
 #[test]
-fn names_are_found_as_people_write_them() {
+fn names_are_found_in_common_spellings() {
     let table = [
         ("debian:13", Ok("debian:13")),
         ("Debian 12", Ok("debian:12")),
@@ -143,7 +143,7 @@ fn names_are_found_as_people_write_them() {
 }
 
 #[test]
-fn mirrors_stand_in_for_servers() {
+fn mirrors_replace_the_default_servers() {
     let own = "https://cloud.debian.org/images/cloud";
     let table: &[(&[&str], Result<&str, &str>)] = &[
         (&[], Ok(own)),
@@ -166,7 +166,7 @@ fn mirrors_stand_in_for_servers() {
 }
 
 #[tokio::test]
-async fn a_mirror_without_tls_proves_nothing() {
+async fn mirror_without_tls_is_refused() {
     let table = [
         ("https://mirror", false),
         ("http://mirror", true),
@@ -179,7 +179,7 @@ async fn a_mirror_without_tls_proves_nothing() {
     for (url, expected) in table {
         assert_eq!(may_change_on_the_way(url), expected, "{url}");
     }
-    // Nothing is asked for.
+    // It is refused before any request.
     let image = find("debian:13", &mirrors(&["http://mirror.invalid"])).unwrap();
     let refused = image.get(None).await.map(|(_, origin)| origin).unwrap_err();
     assert!(refused.to_string().contains("without TLS"), "{refused}");

@@ -10,12 +10,12 @@ use domain::image::content::Content;
 
 use super::{extent::Extent, format::Format};
 
-/// Files in an archive. Those of a VM have about five.
+/// The most entries to read. A VM's archive has about five.
 const MEMBERS_MAX: usize = 1_000;
-/// Bytes of a description.
+/// The most bytes to read of a description.
 const DESCRIPTION_BYTES_MAX: u64 = 4 << 20;
 
-/// Whether a file that begins like this is one.
+/// Whether these are the first bytes of a tar file.
 pub(crate) fn is_archive(head: &[u8]) -> bool {
     head.get(257..).is_some_and(|rest| rest.starts_with(b"ustar"))
 }
@@ -35,7 +35,7 @@ fn members(path: &Path) -> io::Result<Vec<(String, Extent)>> {
     Ok(members)
 }
 
-/// The text that describes the VM.
+/// Reads the .ovf file, if the archive has one.
 pub(crate) fn description(path: &Path) -> io::Result<Option<Vec<u8>>> {
     let is_description = |name: &str| name.to_lowercase().ends_with(".ovf");
     let found = members(path)?.into_iter().find(|(name, _)| is_description(name));
@@ -45,7 +45,7 @@ pub(crate) fn description(path: &Path) -> io::Result<Option<Vec<u8>>> {
     Ok(Some(bytes))
 }
 
-/// Whether it may be a disk. One that cannot be read is told later.
+/// Whether a member may be a disk. A disk that cannot be converted counts, and is reported later.
 fn is_disk(extent: &Extent) -> io::Result<bool> {
     let head = extent.head()?;
     let is_foreign = !matches!(Format::of(&head, &extent.tail()?), Ok(None));
@@ -53,10 +53,10 @@ fn is_disk(extent: &Extent) -> io::Result<bool> {
     Ok(is_foreign || matches!(content, Content::Packed(_)) || content.disk().is_ok())
 }
 
-/// The disk in an archive: the one of that name, or else the only one.
+/// Finds the named disk in an archive, or else its only disk.
 ///
 /// # Errors
-/// Why there is none, to follow the archive's name. `FILE` stands for that.
+/// If there is not exactly one. The message is meant to follow the archive's name, for which `FILE` is a placeholder.
 pub(super) fn disk(archive: &Path, name: Option<&str>) -> Result<(String, Extent), String> {
     let unreadable = |error: io::Error| format!("cannot be read: {error}");
     let mut disks = Vec::new();

@@ -1,4 +1,4 @@
-//! A file, or a part of one: a disk is read where it lies in its archive.
+//! Byte ranges of files, so that a disk can be read inside its archive.
 
 use std::{
     fs::File,
@@ -8,22 +8,22 @@ use std::{
 
 use domain::image::content;
 
-/// Bytes at the end in which a fixed vhd has its header.
+/// The size of a fixed VHD's footer.
 const TAIL_BYTES: u64 = 512;
 
-/// Bytes in a row of a file.
+/// A byte range of a file.
 #[derive(Clone, Debug)]
 pub(super) struct Extent {
     pub(super) path: PathBuf,
-    /// Where it begins; none for a whole file.
+    /// The offset; `None` for a whole file.
     pub(super) at: Option<u64>,
     pub(super) size: u64,
 }
 
 impl Extent {
-    /// All of a file.
+    /// Returns the range of a whole file.
     pub(super) fn whole(path: &Path) -> io::Result<Extent> {
-        // The end of a block device is known by going there.
+        // Seeking to the end also gives the size of a block device.
         let size = File::open(path)?.seek(SeekFrom::End(0))?;
         Ok(Extent { path: path.to_owned(), at: None, size })
     }
@@ -38,14 +38,14 @@ impl Extent {
         self.read(0, self.size)
     }
 
-    /// How it begins.
+    /// Reads the first bytes.
     pub(super) fn head(&self) -> io::Result<Vec<u8>> {
         let mut head = Vec::new();
         self.read(0, content::HEAD_BYTES as u64)?.read_to_end(&mut head)?;
         Ok(head)
     }
 
-    /// How it ends.
+    /// Reads the last 512 bytes.
     pub(super) fn tail(&self) -> io::Result<Vec<u8>> {
         let mut tail = Vec::new();
         self.read(self.size.saturating_sub(TAIL_BYTES), TAIL_BYTES)?.read_to_end(&mut tail)?;

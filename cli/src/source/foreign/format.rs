@@ -1,4 +1,5 @@
-//! Which format a disk has, by its content. Files that lead to others are refused here, before anything opens them.
+//! Detects a disk's format from its content. Disks that refer to other files are refused here, before `qemu-img` opens
+//! them.
 
 /// A format that `qemu-img` converts from.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -7,28 +8,28 @@ pub(super) enum Format {
     Vmdk,
     /// Hyper-V.
     Vhdx,
-    /// Hyper-V and Azure, with what is not zero alone.
+    /// Hyper-V and Azure, sparse.
     DynamicVhd,
-    /// The same, with all of the disk, and a header behind it.
+    /// Hyper-V and Azure: a raw disk with a footer.
     FixedVhd,
     /// VirtualBox.
     Vdi,
     /// QEMU, in an archive.
     Qcow2,
-    /// As the machine sees it, in an archive.
+    /// A raw disk, in an archive or to be shrunk.
     Raw,
 }
 
 const DAMAGED: &str = "has a header that cannot be read; download or export the file again";
 
-/// A number of that many bytes, the lowest first.
+/// Reads a little-endian number of `count` bytes.
 fn little(bytes: &[u8], at: usize, count: usize) -> Option<u64> {
     let field = bytes.get(at..at + count)?;
     Some(field.iter().rev().fold(0, |value, byte| value << 8 | u64::from(*byte)))
 }
 
 impl Format {
-    /// What `qemu-img` calls it.
+    /// Returns the format's name in `qemu-img`.
     pub(super) const fn driver(self) -> &'static str {
         match self {
             Format::Vmdk => "vmdk",
@@ -40,11 +41,11 @@ impl Format {
         }
     }
 
-    /// The format of another hypervisor that a file has, by its beginning and its last 512 bytes; nothing if it has none
-    /// of them.
+    /// Detects another hypervisor's format from a file's start and its last 512 bytes; `None` for any other file.
     ///
     /// # Errors
-    /// Why it cannot be converted, to follow the file's name. `FILE` stands for that.
+    /// If the disk cannot be converted. The message is meant to follow the file's name, for which `FILE` is a
+    /// placeholder.
     pub(super) fn of(head: &[u8], tail: &[u8]) -> Result<Option<Format>, String> {
         const VHD: &[u8] = b"conectix";
         if head.starts_with(b"KDMV") {
@@ -69,7 +70,7 @@ impl Format {
     }
 }
 
-/// A VMware disk with all of its data in this file.
+/// Accepts a VMware disk only if all its data is in this file.
 fn vmdk(head: &[u8]) -> Result<Format, String> {
     let (capacity, at, size) = (little(head, 12, 8), little(head, 28, 8), little(head, 36, 8));
     let (Some(capacity), Some(at), Some(size)) = (capacity, at, size) else {
@@ -80,7 +81,7 @@ fn vmdk(head: &[u8]) -> Result<Format, String> {
     };
     let text = head.get(sectors(at)..sectors(at.saturating_add(size))).unwrap_or_default();
     let text = String::from_utf8_lossy(text).to_lowercase();
-    // QEMU would open the files that it names.
+    // QEMU would open the files that the descriptor names.
     if capacity == 0 {
         return Err(
             "is a VMware disk that keeps its data in other files; export the VM as .ova".to_owned()
@@ -98,7 +99,7 @@ fn vmdk(head: &[u8]) -> Result<Format, String> {
     Ok(Format::Vmdk)
 }
 
-/// A disk in Hyper-V's older format, by its header.
+/// Detects the type of a VHD, Hyper-V's older format, from its header.
 fn vhd(header: &[u8]) -> Result<Format, String> {
     match header.get(60..64) {
         Some([0, 0, 0, 2]) => Ok(Format::FixedVhd),
@@ -122,7 +123,7 @@ fn vdi(head: &[u8]) -> Result<Format, String> {
     }
 }
 
-/// What to do with a text that says where the data of a VMware disk is; nothing if it is none.
+/// Returns the error message for a VMware descriptor file; `None` for other files.
 fn descriptor(head: &[u8]) -> Option<String> {
     let text = String::from_utf8_lossy(head);
     let text = text.trim_start_matches('\u{feff}').trim_start();
@@ -157,7 +158,7 @@ fn descriptor(head: &[u8]) -> Option<String> {
 mod tests {
     use super::*;
 
-    /// Zeros with marks in them, in a file of 12 KiB.
+    /// Returns 12 KiB of zeros, with the given bytes at the given offsets.
     fn file(marks: &[(usize, &[u8])]) -> Vec<u8> {
         let mut file = vec![0; 12 << 10];
         for (at, mark) in marks {
@@ -166,14 +167,14 @@ mod tests {
         file
     }
 
-    /// The header of a VMware disk with so many sectors, and its description.
+    /// Returns the header of a VMware disk with this capacity and descriptor.
     fn vmware(sectors: u8, description: &str) -> Vec<u8> {
         let description = description.as_bytes();
         file(&[(0, b"KDMV\x01"), (12, &[sectors]), (28, &[1]), (36, &[20]), (512, description)])
     }
 
     #[test]
-    fn a_format_is_told_by_its_content() {
+    fn format_is_detected_from_the_content() {
         type Expected = Result<Option<Format>, &'static str>;
         let sparse = "# Disk DescriptorFile\nparentCID=ffffffff\ncreateType=\"streamOptimized\"\n";
         let snapshot = format!("{sparse}parentFileNameHint=\"/etc/passwd\"\n");

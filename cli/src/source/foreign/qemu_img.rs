@@ -1,5 +1,4 @@
-//! `qemu-img`, which reads the formats of other hypervisors. It is given no choice: neither a format that it could guess
-//! nor another file that it could open.
+//! Runs `qemu-img` to convert other hypervisors' disks. It is never allowed to guess a format or open another file.
 
 use std::{
     fs::File,
@@ -17,41 +16,41 @@ use super::{extent::Extent, format::Format};
 use crate::progress::Transfer;
 
 const PROGRAM: &str = "qemu-img";
-/// Largest file that nodes take, bytes (1 TiB).
+/// The largest file that nodes accept, bytes (1 TiB).
 const BYTES_MAX: u64 = 1 << 40;
-/// How often it is looked at.
+/// The polling interval.
 const PAUSE: Duration = Duration::from_millis(50);
-/// Bytes of what it says that are worth reading.
+/// The most bytes to read of its error output.
 const WORDS_MAX: u64 = 4 << 10;
 
-/// Whether it can be called here.
+/// Whether `qemu-img` can be run.
 pub(super) fn is_installed() -> bool {
     let mut version = Command::new(PROGRAM);
     version.arg("--version").stdout(Stdio::null()).stderr(Stdio::null());
     version.status().is_ok()
 }
 
-/// A disk as `qemu-img` is to open it.
+/// Returns the `json:` file name with which `qemu-img` opens the disk.
 fn source(disk: &Extent, format: Format) -> Result<String> {
     let path = disk.path.to_str().context("its path is not UTF-8 text; rename the file")?;
     let is_device = disk.path.metadata().is_ok_and(|it| it.file_type().is_block_device());
     let driver = if is_device { "host_device" } else { "file" };
     let mut file = json!({ "driver": driver, "filename": path });
     if let Some(offset) = disk.at {
-        // It takes whole sectors only, and archives fill them up.
+        // QEMU needs whole sectors, and tar pads its members to them.
         let size = disk.size.next_multiple_of(512);
         file = json!({ "driver": "raw", "offset": offset, "size": size, "file": file });
     }
     // No backing file is opened, whatever the disk says.
     let mut source = json!({ "driver": format.driver(), "backing": null, "file": file });
     if matches!(format, Format::DynamicVhd | Format::FixedVhd) {
-        // Else QEMU before 10.0 counts cylinders, and cuts off the end of disks of Azure and VirtualBox.
+        // Otherwise QEMU before 10.0 takes the size from the geometry, and truncates disks from Azure and VirtualBox.
         source["force_size_calc"] = "current_size".into();
     }
     Ok(format!("json:{source}"))
 }
 
-/// Ends with whoever waits for it.
+/// Kills the process on drop.
 struct Running(Child);
 
 impl Drop for Running {
@@ -61,8 +60,7 @@ impl Drop for Running {
     }
 }
 
-/// Converts a disk to qcow2, in a file that goes when it is dropped. `expect_caller` is asked all the time, and an
-/// error of it ends the work.
+/// Converts a disk to a temporary qcow2 file. `expect_caller` is polled, and its error cancels the work.
 pub(super) fn convert(
     name: &str,
     disk: &Extent,
@@ -107,7 +105,7 @@ pub(super) fn convert(
     Ok(to)
 }
 
-/// What it said, without the description of the source that it repeats.
+/// Returns the error output, without the `json:` file name that it repeats.
 fn words(said: &mut File) -> io::Result<String> {
     let mut words = Vec::new();
     said.rewind()?;
@@ -122,7 +120,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_disk_is_opened_as_it_is_and_nothing_else() {
+    fn source_fixes_the_format_and_has_no_backing_file() {
         let path = "/tmp/a,b\"c.ova";
         let file = json!({ "driver": "file", "filename": path });
         let part = json!({ "driver": "raw", "offset": 512, "size": 1024, "file": file });

@@ -1,4 +1,4 @@
-//! Disks as other programs make them. Where `qemu-img` is not installed, the command has to say what to install.
+//! Tests with disks that `qemu-img` creates. If it is not installed, the error must name its package.
 
 use std::{fs, process::Command};
 
@@ -52,7 +52,7 @@ fn a_disk_is_the_same_in_qcow2() {
         qemu_img(&["convert", "-f", "raw", "-O", format, "-o", options, &raw, &to]);
         check("disk", false);
     }
-    // The last one is what .ova files have.
+    // The last format is the one in .ova files.
     let vmdk = fs::read(path("disk")).unwrap();
     let mut gzip = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::fast());
     io::Write::write_all(&mut gzip, &vmdk).unwrap();

@@ -1,4 +1,4 @@
-//! A VM of another system in this one's terms, and what became of each of its settings.
+//! A VM of another system as a spec, and what became of each of its settings.
 
 use client::v1;
 use domain::name::Name;
@@ -8,11 +8,11 @@ use serde::Serialize;
 #[derive(Debug, Default)]
 pub(super) struct Machine {
     pub(super) name: String,
-    /// All that can be expressed; the image is not known yet.
+    /// The spec, still without an image.
     pub(super) spec: v1::VmSpec,
     /// The disks with data. The guest boots from the first one.
     pub(super) disks: Vec<Disk>,
-    /// One for each setting.
+    /// One entry for each setting of the configuration.
     pub(super) settings: Vec<Setting>,
 }
 
@@ -20,41 +20,41 @@ pub(super) struct Machine {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Disk {
     pub(super) key: String,
-    /// Where it is, as the configuration says it.
+    /// Its location as written in the configuration.
     pub(super) place: String,
     /// The names that its file may have.
     pub(super) files: Vec<String>,
 }
 
-/// What became of a setting.
+/// The result of importing one setting.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub(super) struct Setting {
     pub(super) key: String,
     pub(super) value: String,
-    /// Whether the new VM has the same.
+    /// Whether the new VM has an equivalent.
     pub(super) taken_over: bool,
-    /// What it became, or why it could not be taken over.
+    /// The equivalent in the new VM, or the reason why there is none.
     pub(super) becomes: String,
 }
 
-/// What the guest sees of its machine beside CPUs, memory and cards.
+/// Virtual hardware other than CPUs, memory and NICs.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Device {
     Uefi,
     UefiWithSecureBoot,
     Tpm,
-    /// The disk that it boots from is no virtio disk.
+    /// The boot disk is not a virtio disk.
     SataDisk,
 }
 
 impl Machine {
-    /// A setting that the new VM has too.
+    /// Records a setting that was taken over.
     pub(super) fn takes(&mut self, key: &str, value: &str, becomes: impl Into<String>) {
         self.note(key, value, true, becomes.into());
     }
 
-    /// A setting that the new VM does not have, and why or what to do.
+    /// Records a setting that was not taken over, with the reason or a remedy.
     pub(super) fn lacks(&mut self, key: &str, value: &str, why: impl Into<String>) {
         self.note(key, value, false, why.into());
     }
@@ -64,7 +64,7 @@ impl Machine {
         self.settings.push(Setting { key, value, taken_over, becomes });
     }
 
-    /// Gives the VM such a device.
+    /// Adds a device to the spec.
     pub(super) fn fit(&mut self, key: &str, value: &str, device: Device) {
         let becomes = match device {
             Device::Uefi => {
@@ -87,7 +87,7 @@ impl Machine {
         self.takes(key, value, becomes);
     }
 
-    /// Takes the name that another system gave, or what is allowed of it.
+    /// Takes over the VM's name, made valid if necessary.
     pub(super) fn take_name(&mut self, key: &str, given: &str) {
         self.name = allowed(given);
         let becomes = match self.name == given {
@@ -97,18 +97,18 @@ impl Machine {
         self.takes(key, given, becomes);
     }
 
-    /// Adds a network card.
+    /// Adds a NIC.
     pub(super) fn add_card(&mut self, network: String) {
         self.spec.nics.push(v1::Nic { network });
     }
 }
 
-/// What is left of a text when it has to be a name.
+/// Turns a text into a valid name; empty if nothing is left.
 pub(crate) fn allowed(text: &str) -> String {
     let text = text.trim().to_lowercase();
     let words = text.split(|letter: char| !letter.is_ascii_alphanumeric());
     let mut name = words.filter(|word| !word.is_empty()).collect::<Vec<_>>().join("-");
-    // What is cut off may end in the middle of words.
+    // Shorten until the name is valid. The cut may leave a trailing '-'.
     while Name::new(&name).is_err() && name.pop().is_some() {}
     name.trim_end_matches('-').to_owned()
 }
@@ -118,7 +118,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_name_keeps_what_is_allowed() {
+    fn invalid_characters_are_removed_from_names() {
         let long = "x".repeat(70);
         let table = [
             ("web", "web"),

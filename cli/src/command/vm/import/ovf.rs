@@ -1,31 +1,31 @@
-//! VMs in the Open Virtualization Format, which VMware, VirtualBox and others export. Each program chooses its own
-//! prefixes for namespaces, so that names are compared without them.
+//! Reads the Open Virtualization Format, which VMware, VirtualBox and others export. Each program chooses its own
+//! namespace prefixes, so names are compared without them.
 
 use percent_encoding::percent_decode_str;
 use roxmltree::{Document, Node};
 
 use super::machine::{Device, Disk, Machine};
 
-/// The element's value at a name, as an attribute.
+/// Returns the value of an attribute.
 fn attribute<'a>(node: Node<'a, '_>, name: &str) -> Option<&'a str> {
     node.attributes().find(|attribute| attribute.name() == name).map(|attribute| attribute.value())
 }
 
-/// The same, as an element in it.
+/// Returns the text of a child element; empty if it is missing.
 fn text<'a>(node: Node<'a, '_>, name: &str) -> &'a str {
     let child = node.children().find(|child| child.tag_name().name() == name);
     child.and_then(|child| child.text()).unwrap_or_default().trim()
 }
 
-/// All elements of a name in another one.
+/// Returns all descendants with this name.
 fn all<'a, 'b: 'a>(node: Node<'a, 'b>, name: &'static str) -> impl Iterator<Item = Node<'a, 'b>> {
     node.descendants().filter(move |node| node.tag_name().name() == name)
 }
 
-/// The VM that a file describes.
+/// Parses an OVF file.
 ///
 /// # Errors
-/// What is wrong with it, to follow the file's name.
+/// If it is invalid or does not describe exactly one VM. The message is meant to follow the file's name.
 pub(super) fn read(file: &str) -> Result<Machine, String> {
     let tree = Document::parse(file).map_err(|error| format!("is not well-formed XML: {error}"))?;
     let root = tree.root();
@@ -38,7 +38,7 @@ pub(super) fn read(file: &str) -> Result<Machine, String> {
     let mut machine = Machine::default();
     let name = Some(text(system, "Name")).filter(|name| !name.is_empty());
     machine.take_name("Name", name.or(attribute(system, "id")).unwrap_or_default());
-    // Of several sizes, the one that is meant when nobody chooses.
+    // If the file offers several sizes, take the default one.
     let sizes: Vec<Node<'_, '_>> = all(root, "Configuration").collect();
     let is_default = |size: &&Node<'_, '_>| attribute(**size, "default") == Some("true");
     let size =
@@ -68,15 +68,15 @@ pub(super) fn read(file: &str) -> Result<Machine, String> {
     Ok(machine)
 }
 
-/// What people call a device.
+/// Returns a device's display name.
 fn key(item: Node<'_, '_>) -> String {
-    // The latter is of an earlier version of the format.
+    // Earlier versions of the format use `Caption`.
     let names = [text(item, "ElementName"), text(item, "Caption")].into_iter();
     let mut names = names.filter(|name| !name.is_empty());
     names.next().map_or_else(|| format!("device {}", text(item, "ResourceType")), str::to_owned)
 }
 
-/// Takes a device over, if that can be done. The types of resources are those of DMTF's CIM.
+/// Takes over a device if possible. The resource types are those of DMTF's CIM.
 fn take(machine: &mut Machine, root: Node<'_, '_>, item: Node<'_, '_>) -> Result<(), String> {
     let (key, quantity) = (key(item), text(item, "VirtualQuantity"));
     let number = || {
@@ -111,7 +111,7 @@ fn take(machine: &mut Machine, root: Node<'_, '_>, item: Node<'_, '_>) -> Result
             }
         }
         "17" => take_disk(machine, root, item, key)?,
-        // Controllers: each VM has those that it needs.
+        // Controllers: a VM gets those that it needs anyway.
         "5" | "6" | "20" | "23" => {}
         "15" | "16" if text(item, "HostResource").is_empty() => {
             machine.takes(&key, "", "nothing to do")
@@ -121,7 +121,7 @@ fn take(machine: &mut Machine, root: Node<'_, '_>, item: Node<'_, '_>) -> Result
     Ok(())
 }
 
-/// A number of MiB, of the units that the format allows and of those that programs write.
+/// Converts to MiB from the format's units, and from those that programs write in practice.
 fn mib(quantity: u64, unit: &str) -> Option<u32> {
     let unit = unit.to_lowercase().replace(' ', "");
     let power = match unit.as_str() {
@@ -175,7 +175,7 @@ fn is_ide_or_sata(items: &[Node<'_, '_>], disk: &str) -> bool {
     parent.is_some_and(|parent| ["5", "20"].contains(&text(*parent, "ResourceType")))
 }
 
-/// VMware and VirtualBox have an element of their own for it each.
+/// Takes over firmware and TPM. VMware and VirtualBox use different elements for them.
 fn take_firmware(machine: &mut Machine, system: Node<'_, '_>) {
     let config = |key: &str| {
         let found = all(system, "Config").find(|config| attribute(*config, "key") == Some(key));

@@ -5,7 +5,7 @@ use percent_encoding::percent_decode_str;
 
 use super::machine::{Device, Disk, Machine};
 
-/// Settings that change nothing here: each VM is like that, or needs nothing like it.
+/// Settings to ignore: every VM here has them, or does not need them.
 const NEEDLESS: &[&str] = &[
     "acpi",
     "agent",
@@ -30,7 +30,7 @@ const NEEDLESS: &[&str] = &[
     "vmgenid",
 ];
 
-/// What to do about settings that cannot be taken over.
+/// Remedies for settings that cannot be taken over.
 const REMEDIES: &[(&str, &str)] = &[
     ("balloon", "the VM always has all of its memory"),
     ("cicustom", CLOUD_INIT),
@@ -54,12 +54,12 @@ const REMEDIES: &[(&str, &str)] = &[
 ];
 
 const CLOUD_INIT: &str = "use --user-data and --network-config for cloud-init";
-/// The one part of a file that cloud-init's password is in.
+/// The key of cloud-init's password, whose value is never shown.
 const SECRET: &str = "cipassword";
-/// In the order in which Proxmox VE looks for a disk to boot from.
+/// In Proxmox VE's boot order.
 const BUSES: [&str; 4] = ["ide", "scsi", "virtio", "sata"];
 
-/// The settings that are in force, in their order, and what else is in the file.
+/// A parsed file: the current settings in their order, and everything else in it.
 #[derive(Default)]
 struct Config<'a> {
     settings: Vec<(String, &'a str)>,
@@ -75,9 +75,9 @@ impl<'a> Config<'a> {
             if let Some(section) = line.strip_prefix('[').and_then(|line| line.strip_suffix(']')) {
                 config.sections.push(section);
             } else if !config.sections.is_empty() {
-                // Of a snapshot, or of what is to be changed.
+                // The line belongs to a snapshot or to pending changes.
             } else if let Some(comment) = line.strip_prefix('#') {
-                // What `vzdump` adds is no description.
+                // Comments that `vzdump` adds are not part of the description.
                 if !comment.starts_with("qmdump#") {
                     config.describe(comment);
                 }
@@ -111,7 +111,7 @@ impl<'a> Config<'a> {
         number.map(Some).map_err(|_| format!("has {key}: {value}, which is not a whole number"))
     }
 
-    /// The disk that the VM boots from, among those with data.
+    /// Returns the index of the boot disk in `disks`.
     fn boot_disk(&self, disks: &[Disk]) -> Option<usize> {
         let order = self.get("boot").and_then(|boot| property(boot, "order")).unwrap_or_default();
         let named = order.split([';', ' ']).chain(self.get("bootdisk")).map(str::to_lowercase);
@@ -121,16 +121,16 @@ impl<'a> Config<'a> {
     }
 }
 
-/// What stands at a name in `one=1,two=2`.
+/// Returns the value of `name` in `one=1,two=2`.
 fn property<'a>(value: &'a str, name: &str) -> Option<&'a str> {
     let mut pairs = value.split(',').filter_map(|part| part.split_once('='));
     pairs.find(|(key, _)| key.trim().eq_ignore_ascii_case(name)).map(|(_, value)| value.trim())
 }
 
-/// The VM that a file describes; `id` is the file's name without its ending.
+/// Parses a configuration. `id` is the file's name without its extension.
 ///
 /// # Errors
-/// What is wrong with it, to follow the file's name.
+/// If the text is not a valid configuration. The message is meant to follow the file's name.
 pub(super) fn read(text: &str, id: &str) -> Result<Machine, String> {
     if text.to_lowercase().contains("virtualhw.version") {
         return Err(
@@ -152,7 +152,7 @@ pub(super) fn read(text: &str, id: &str) -> Result<Machine, String> {
     let sockets = config.number("sockets")?.or(config.number("smp")?).unwrap_or(1);
     let cores = config.number("cores")?.unwrap_or(1);
     machine.spec.vcpus = config.number("vcpus")?.unwrap_or(sockets.saturating_mul(cores));
-    // What Proxmox VE gives a VM whose file does not say it.
+    // 512 MiB is Proxmox VE's default.
     machine.spec.memory_mib = config.number("memory")?.unwrap_or(512);
     if config.get("name").is_none() {
         let is_id = id.bytes().all(|byte| byte.is_ascii_digit());
@@ -192,7 +192,7 @@ pub(super) fn read(text: &str, id: &str) -> Result<Machine, String> {
     Ok(machine)
 }
 
-/// Takes one setting over, if that can be done.
+/// Takes over one setting if possible.
 fn take(machine: &mut Machine, config: &Config<'_>, key: &str, value: &str) {
     let (vcpus, memory) = (machine.spec.vcpus, machine.spec.memory_mib);
     match key.trim_end_matches(|letter: char| letter.is_ascii_digit()) {
@@ -268,7 +268,7 @@ fn take_card(machine: &mut Machine, key: &str, value: &str) {
             machine.add_card("nat".to_owned());
             machine.takes(key, value, "a card on nat, with a new MAC address");
         }
-        // In the bridge itself it would be in another network than it was.
+        // On the untagged bridge, the NIC would be in a different network than before.
         (Some(bridge), tag) => {
             machine.add_card("nat".to_owned());
             let network =
@@ -293,7 +293,7 @@ fn take_drive(machine: &mut Machine, key: &str, value: &str) {
     let place = place.split_once('=').map_or(place, |(_, place)| place).trim();
     let file = place.rsplit(['/', ':']).next().unwrap_or_default();
     if property(value, "media") != Some("cdrom") {
-        // The second one is what `vma extract` makes of a backup.
+        // `vma extract` writes the second name when it unpacks a backup.
         let files = vec![file.to_owned(), format!("disk-drive-{key}.raw")];
         machine.disks.push(Disk { key: key.to_owned(), place: place.to_owned(), files });
     } else if file.contains("cloudinit") {

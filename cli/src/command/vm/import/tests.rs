@@ -1,4 +1,4 @@
-//! A configuration with its disks, as they lie in a folder.
+//! Tests with a configuration and its disks in a directory.
 
 use std::fs::write;
 
@@ -26,7 +26,7 @@ fn the_boot_disk_is_found_and_nothing_is_left_behind_silently() {
     for disk in ["vm-100-disk-0.qcow2", "copied.raw", "vm-101-disk-0.qcow2"] {
         write(path(disk), "data").unwrap();
     }
-    // The files, and the boot disk's file or what is said.
+    // The arguments, and the expected boot disk or error.
     let table: [(&[&str], Result<&str, &str>); 11] = [
         (&["100.conf"], Ok("vm-100-disk-0.qcow2")),
         (&["100.conf", "copied.raw"], Ok("copied.raw")),

@@ -1,4 +1,4 @@
-//! Descriptions as VMware and VirtualBox write them.
+//! Tests with OVF files as VMware and VirtualBox write them.
 
 use super::*;
 
@@ -120,7 +120,7 @@ fn a_vm_is_read_as_it_was_exported() {
 }
 
 #[test]
-fn what_is_no_vm_is_refused() {
+fn invalid_files_are_refused() {
     let end = VMWARE.find("<VirtualSystem").unwrap();
     let twice = VMWARE.replace("</Envelope>", &VMWARE[end..]);
     let table = [
@@ -143,7 +143,7 @@ fn what_is_no_vm_is_refused() {
 }
 
 #[test]
-fn memory_has_the_units_that_programs_write() {
+fn memory_units_are_converted_to_mib() {
     let table = [
         (4096, "byte * 2^20", Some(4096)),
         (2, "byte*2^30", Some(2048)),

@@ -1,9 +1,9 @@
-//! Configurations as Proxmox VE writes them.
+//! Tests with configurations as Proxmox VE writes them.
 
 use super::*;
 
-/// What a file becomes: name, CPUs, memory, CPU model, cards, disks with the first one to boot from, and the settings that
-/// are not taken over.
+/// A file and the expected result. `size` is vCPUs and MiB, `disks` begins with the boot disk, and `lacks` has the
+/// settings that are not taken over.
 struct Case {
     text: &'static str,
     name: &'static str,
@@ -66,7 +66,7 @@ sata0:\tlocal-lvm:vm-201-disk-1,size=64G\r
 tpmstate0: local-lvm:vm-201-disk-2,size=4M,version=v2.0\r
 ";
 
-/// As old versions wrote them, and as a template with cloud-init has it.
+/// A cloud-init template in the format of old versions.
 const OLD: &str = "\
 bootdisk: virtio0
 cdrom: local:iso/debian-12.iso,media=cdrom
@@ -153,7 +153,7 @@ fn a_description_is_decoded_and_a_disk_has_the_names_of_its_files() {
 }
 
 #[test]
-fn what_is_no_vm_is_refused() {
+fn invalid_files_are_refused() {
     let table = [
         ("", "is no configuration"),
         ("kind: vm\nname: web\n", "is no configuration"),
