@@ -1,4 +1,4 @@
-//! What is looked at when everything is mended.
+//! The final checks, after all faults are healed.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -24,18 +24,18 @@ use crate::{
 
 pub(crate) const AFTERWARDS: &str = "afterwards";
 
-/// How many nodes vote.
+/// The setting that limits the number of voters.
 pub(crate) const VOTERS: &str = "voters-max";
 
-/// So many of a cluster of so many nodes as there may be: the node that comes and goes too.
+/// Returns the voter limit for a cluster of `nodes`: all of them and the extra node, up to the setting's maximum.
 pub(crate) fn votes_max(nodes: usize) -> u64 {
     (nodes as u64 + 1).min(Key::VotersMax.definition().max)
 }
 
-/// How long everything may take to be well again.
+/// How long the cluster may take to recover.
 const HEALING: Duration = Duration::from_secs(90);
 
-/// What was found to be wrong.
+/// The violations that the final checks found.
 #[derive(Default)]
 pub(crate) struct Afterwards {
     pub violations: Vec<Violation>,
@@ -46,8 +46,8 @@ impl Afterwards {
         self.violations.push(Violation { model: AFTERWARDS, key: key.to_owned(), what });
     }
 
-    /// Waits until every node is well, and looks whether all hold the same: fresh writes are done, every watcher
-    /// has come to them, and every node answers what was written.
+    /// Waits until every node has recovered, then checks that they agree: new writes succeed, every watcher receives
+    /// them, and every node returns what was written.
     pub(crate) async fn heal(&mut self, site: &mut Site, users: &mut Users) {
         if let Err(error) = self.try_heal(site, users).await {
             self.complain("cluster", format!("{error:#}"));
@@ -59,7 +59,7 @@ impl Afterwards {
         for node in 0..site.nodes() {
             site.cluster.await_ready(node).await?;
         }
-        // It is needed for as long as the leader does not hear of others that are back.
+        // The extra node cannot be removed until the leader can reach the nodes that have returned.
         let begun = Instant::now();
         while !extra_node::leave(site, &load.patient).await? {
             ensure!(begun.elapsed() < HEALING, "the node that comes and goes stays");
@@ -88,7 +88,7 @@ impl Afterwards {
         agree(site).await
     }
 
-    /// What is to happen on a host that its node does not drive never ends.
+    /// Reports hosts that their node does not drive: operations on them never end.
     async fn tell_refused_hosts(&mut self, site: &Site) {
         let views = site.views().await;
         let Some(newest) = views.into_iter().flatten().max_by_key(|view| view.revision) else {
@@ -99,7 +99,7 @@ impl Afterwards {
         }
     }
 
-    /// Replaces what programs of an earlier version are left, and waits until the protocol is raised.
+    /// Upgrades the nodes that still run the previous version, and waits until the protocol is raised.
     async fn upgrade(&mut self, site: &mut Site) -> Result<()> {
         for node in 0..site.nodes() {
             if site.cluster.is_previous(node) {
@@ -120,11 +120,11 @@ impl Afterwards {
         }
     }
 
-    /// Has no log a panic?
+    /// Checks the nodes' logs for unexpected panics.
     pub(crate) fn read_logs(&mut self, site: &Site) {
         for node in 0..=site.cluster.extra_node().0 {
             let log = site.cluster.log(node);
-            // The threads in which sled runs live with its panics: the copy of the state is made again.
+            // sled's threads tolerate panics: the copy of the state is rebuilt.
             let panicked = |(line, next): &(&str, &str)| {
                 let thread =
                     line.strip_prefix("thread '").filter(|rest| rest.contains("panicked at"));
@@ -136,7 +136,7 @@ impl Afterwards {
         }
     }
 
-    /// Has a node begin again from the last backup, alone: all others are lost.
+    /// Restores the last backup on a single node, as if all others were lost, and reads the registers.
     pub(crate) async fn begin_again(&mut self, site: &mut Site, users: &Users) {
         let begun = async {
             let backup = users.backups.last().context("there is no backup")?;
@@ -150,10 +150,10 @@ impl Afterwards {
     }
 }
 
-/// Puts what hosts have written down into the history.
+/// Adds the hosts' execution records to the history.
 ///
 /// # Errors
-/// When it cannot be read.
+/// If they cannot be read.
 pub(crate) fn note_instances(hosts: &HostRecords, history: &std::sync::Arc<History>) -> Result<()> {
     let mut process = history.process(instances::MODEL);
     for (vm, instance) in hosts.read()?.into_iter().map(Instance::of) {
@@ -162,7 +162,6 @@ pub(crate) fn note_instances(hosts: &HostRecords, history: &std::sync::Arc<Histo
     Ok(())
 }
 
-/// Sets a setting of the cluster.
 pub(crate) async fn set_setting(client: &Client, setting: &str, value: u64) -> Result<()> {
     let (setting, value) = (setting.to_owned(), Some(value));
     let request = v1::SetSettingRequest { mutation: client.mutation().await?, setting, value };
@@ -172,12 +171,12 @@ pub(crate) async fn set_setting(client: &Client, setting: &str, value: u64) -> R
     Ok(call.await.map(drop)?)
 }
 
-/// Waits until all nodes were compared with each other, at whichever revisions two were seen: the same history
-/// must be behind them.
+/// Waits until all nodes have been compared, directly or through others. Two nodes that are seen at the same revision
+/// must have the same history hash.
 async fn agree(site: &Site) -> Result<()> {
     let begun = Instant::now();
     let mut seen: BTreeMap<u64, BTreeMap<String, BTreeSet<usize>>> = BTreeMap::new();
-    // Nodes that were compared with each other.
+    // Groups of nodes that are known to agree.
     let mut met: Vec<BTreeSet<usize>> = (0..site.nodes()).map(|node| [node].into()).collect();
     while met.len() > 1 {
         for (node, view) in site.views().await.into_iter().enumerate() {

@@ -1,4 +1,4 @@
-//! What must hold of a history. Each checker reads it alone: a kept history is judged again like a new one.
+//! The checkers. They need only the history, so a saved one can be checked again.
 
 mod backups;
 pub(crate) mod instances;
@@ -20,68 +20,68 @@ use serde_json::Value;
 
 use crate::history::Event;
 
-/// What does not hold.
+/// A violated invariant.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Violation {
     /// The workload.
     pub model: &'static str,
-    /// What it is about: a key, a lock, a watcher.
+    /// The affected key, lock or watcher.
     pub key: String,
-    /// What was seen, in a sentence.
+    /// A description of the anomaly.
     pub what: String,
 }
 
-/// What a history comes to.
+/// The result of checking a history.
 #[derive(Clone, Debug, Default, Serialize)]
 pub struct Judgement {
-    /// What does not hold.
+    /// The violations; empty if the history is valid.
     pub violations: Vec<Violation>,
-    /// Keys of registers for which the search for an order was given up: no verdict.
+    /// Keys without a result, such as registers whose linearizability search was given up.
     pub undecided: Vec<String>,
-    /// How much was looked at.
+    /// How much was checked.
     #[serde(flatten)]
     pub compared: Compared,
 }
 
-/// How much was looked at: where it is nothing, nothing was found to hold.
+/// How much was checked. A count of 0 means that the run proves nothing about that item.
 #[derive(Clone, Copy, Debug, Default, Serialize)]
 pub struct Compared {
-    /// Registers whose order was searched for.
+    /// Registers checked for linearizability.
     pub keys: usize,
-    /// Lists of all registers.
+    /// Successful lists of all registers.
     pub listed: usize,
-    /// Requests that were sent once more, and answered.
+    /// Repeated requests that got a response.
     pub repeated: usize,
-    /// Those of them that had been forgotten, and were refused.
+    /// Repeated requests that were refused because their id had expired.
     pub forgotten: usize,
     /// Grants of locks.
     pub grants: usize,
-    /// Refusals of locks whose holder had heard of its grant.
+    /// Refused acquisitions that name a holder whose grant was acknowledged.
     pub refusals: usize,
-    /// VMs of which it was known what they must be, and which were looked at in the end.
+    /// VMs with a known expected state that were checked at the end.
     pub lives: usize,
-    /// Times in which hosts executed a guest.
+    /// Intervals in which a host ran a guest.
     pub executions: usize,
-    /// Those of them of real guests.
+    /// Those intervals that belong to real guests.
     pub real: usize,
-    /// VMs with real guests that were looked at in the end.
+    /// VMs with real guests that were checked at the end.
     pub real_lives: usize,
-    /// VMs that one host executed and then another.
+    /// VMs that ran on more than one host.
     pub moved: usize,
     /// Elements that were appended to lists.
     pub appended: usize,
-    /// Operations that were looked at in the end.
+    /// Operations that were checked at the end.
     pub operations: usize,
-    /// Backups that were made.
+    /// Successful backups.
     pub backups: usize,
-    /// Registers that were asked for after a cluster began again from a backup.
+    /// Registers that were read after a restore from a backup.
     pub restored: usize,
-    /// Events that watchers were sent.
+    /// Events that watchers received.
     pub watched: usize,
 }
 
 impl Compared {
-    /// What nothing was found of.
+    /// Returns the names of the required counts that are 0.
     pub(crate) fn lacking(&self) -> impl Iterator<Item = &'static str> {
         let Compared { keys, grants, lives, executions, real, real_lives, moved, .. } = *self;
         let Compared { appended, operations, backups, restored, watched, .. } = *self;
@@ -128,7 +128,7 @@ impl Judgement {
     }
 }
 
-/// Judges a history.
+/// Runs all checkers on a history.
 pub(crate) fn judge(events: &[Event]) -> Judgement {
     let mut judgement = Judgement::default();
     registers::judge(events, &mut judgement);
@@ -143,7 +143,7 @@ pub(crate) fn judge(events: &[Event]) -> Judgement {
     judgement
 }
 
-/// A number of what was asked or answered; 0 where there is none.
+/// Returns a numeric field of a request or response; 0 if it is missing.
 fn number(value: &Value, field: &str) -> u64 {
     value[field].as_u64().unwrap_or_default()
 }

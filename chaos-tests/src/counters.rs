@@ -1,5 +1,5 @@
-//! Counters that count up, each with one writer. What was acknowledged must be there, and nothing
-//! may be there that was not written.
+//! Increasing counters, each with one writer. A counter must hold at least its last acknowledged value, and at most its
+//! last attempted one.
 
 use std::{
     fmt,
@@ -30,12 +30,12 @@ struct Counter {
 #[derive(Debug)]
 pub struct Counters(Vec<Arc<Counter>>);
 
-/// A counter that does not hold what it must.
+/// A counter whose value is out of range.
 #[derive(Debug, PartialEq, Eq)]
 pub struct Lost {
-    /// The VM.
+    /// The name of the counter's VM.
     pub vm: String,
-    /// What it holds; `None` when it is gone.
+    /// Its value; `None` if it is missing.
     pub value: Option<u64>,
     /// The last value that was acknowledged or seen.
     pub acknowledged: u64,
@@ -50,15 +50,15 @@ impl fmt::Display for Lost {
     }
 }
 
-/// Running writers; they end when dropped.
+/// Running writers, which stop when this is dropped.
 #[derive(Debug)]
 pub struct Writers(#[expect(dead_code, reason = "held for its drop")] JoinSet<()>);
 
 impl Counters {
-    /// Makes counters in a new cluster.
+    /// Creates counters in a new cluster.
     ///
     /// # Errors
-    /// What the cluster answered.
+    /// If a request fails.
     pub async fn make(client: &Client, count: usize) -> Result<Counters, Error> {
         let image = v1::CreateImageRequest {
             mutation: client.mutation().await?,
@@ -89,7 +89,7 @@ impl Counters {
         Ok(Counters(counters))
     }
 
-    /// Writes to all of them at once until the answer is dropped.
+    /// Increments all counters concurrently until the result is dropped.
     #[must_use]
     pub fn write(&self, client: &Client) -> Writers {
         let mut writers = JoinSet::new();
@@ -99,16 +99,16 @@ impl Counters {
         Writers(writers)
     }
 
-    /// The values that were acknowledged, added up: how many writes are known to have been done.
+    /// Returns the sum of the acknowledged values.
     #[must_use]
     pub fn acknowledged(&self) -> u64 {
         self.0.iter().map(|counter| counter.acknowledged.load(Ordering::SeqCst)).sum()
     }
 
-    /// Looks whether each holds what it must. What is seen must not be lost later either.
+    /// Checks each counter. A value that it reads counts as acknowledged from then on.
     ///
     /// # Errors
-    /// What the cluster answered, or in the inner result the counters that do not.
+    /// If a request fails. The inner error lists the counters that are out of range.
     pub async fn check(&self, client: &Client) -> Result<Result<(), Vec<Lost>>, Error> {
         let mut all = Vec::new();
         for counter in &self.0 {
@@ -165,7 +165,7 @@ async fn count_up(client: Client, counter: Arc<Counter>) {
         let done = client.call(request, async |channel, request| {
             VmsClient::new(channel).update_vm(request).await
         });
-        // Without an answer it may have been done or not.
+        // A failed write is indeterminate.
         if done.await.is_ok() {
             counter.acknowledged.store(value, Ordering::SeqCst);
         }
@@ -177,7 +177,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_was_acknowledged_must_be_there() {
+    fn value_must_be_between_acknowledged_and_attempted() {
         for (acknowledged, attempted, value, good) in [
             (4, 6, Some(4), true),
             (4, 6, Some(6), true),

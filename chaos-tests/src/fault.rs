@@ -1,4 +1,4 @@
-//! What befalls a cluster. Each fault is mended again, and says how it is known to have happened.
+//! The faults that the nemesis injects. Each can be healed, and gives evidence that it took effect.
 
 mod clock;
 mod crash;
@@ -39,35 +39,35 @@ use client::{
 use lab::{Cluster, Limit};
 use partition::Shape;
 
-/// Something that befalls a cluster.
+/// A fault that can be injected and healed.
 #[async_trait]
 pub(crate) trait Fault: Send {
-    /// Strikes; the answer is whom. It is nobody when nobody can be struck just now.
+    /// Injects the fault. Returns the affected nodes; none if no target is available now.
     ///
     /// # Errors
-    /// When it cannot be struck here at all: then there is no run.
+    /// If the fault cannot be injected on this machine, which aborts the run.
     async fn strike(&mut self, site: &mut Site) -> Result<Vec<usize>>;
 
-    /// Mends what it did. The answer is the proof that it had happened, if there is one.
+    /// Heals the fault. Returns the evidence that it took effect, if there is any.
     ///
     /// # Errors
-    /// When it cannot be mended.
+    /// If it cannot be healed.
     async fn mend(&mut self, site: &mut Site) -> Result<Proof>;
 }
 
-/// How a fault is known to have happened, or why it is not.
+/// The evidence that a fault took effect, or why there is none.
 pub(crate) type Proof = std::result::Result<String, String>;
 
-/// Faults of one kind: they are struck one after the other, and beside those of other lanes.
+/// A category of faults. Each lane has one fault at a time, concurrently with the other lanes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Lane {
-    /// Between nodes.
+    /// The network between nodes.
     Network,
-    /// To the process of a node, or its disk.
+    /// A node's process or disk.
     Node,
-    /// To what a node may use.
+    /// A node's resources, actors and guests.
     Means,
-    /// To what all go by: the time, who belongs to the cluster and votes, and which program a node runs.
+    /// Clocks, membership, voters and upgrades.
     Order,
 }
 
@@ -79,12 +79,12 @@ impl Lane {
 pub(crate) struct Kind {
     pub name: &'static str,
     pub lane: Lane,
-    /// Whether it always takes long.
+    /// Whether it always gets a long duration.
     pub is_slow: bool,
     pub make: fn() -> Box<dyn Fault>,
 }
 
-/// All kinds.
+/// All kinds of faults.
 pub(crate) const KINDS: [Kind; 32] = [
     kind("leader-alone", Lane::Network, || partition::make(Shape::LeaderAlone)),
     kind("leader-deaf", Lane::Network, || partition::make(Shape::LeaderDeaf)),
@@ -124,27 +124,27 @@ const fn kind(name: &'static str, lane: Lane, make: fn() -> Box<dyn Fault>) -> K
     Kind { name, lane, is_slow: false, make }
 }
 
-/// Where faults strike.
+/// The cluster, and the state that faults share.
 pub(crate) struct Site {
     pub cluster: Cluster,
-    /// What the fault that is struck draws from.
+    /// The random numbers for the fault being injected.
     pub random: fastrand::Rng,
-    /// Who leads, as far as anybody answers; nobody, while that is the node that comes and goes.
+    /// The last known leader; `None` if it is unknown or is the extra node.
     pub leader: Option<usize>,
-    /// Whether the next fault is to strike the leader.
+    /// Whether the next fault should target the leader.
     pub at_leader: bool,
     clients: Vec<Client>,
-    /// Nodes that a fault has in its hands.
+    /// The nodes that an active fault has reserved.
     taken: BTreeSet<usize>,
-    /// Whether the node that comes and goes was to go and could not be removed.
+    /// Whether the extra node still has to be removed.
     lingers: bool,
-    /// What such a node did that it may not even then.
+    /// Violations that nodes committed while a fault had reserved them.
     wrong: Vec<(usize, String)>,
 }
 
-/// How long a node may take to stop that cannot go on.
+/// How long a node may take to exit when it cannot continue.
 const STOPS_WITHIN: Duration = Duration::from_secs(8);
-/// How long a node may take to say who leads.
+/// The timeout for asking a node who leads.
 const ASK: Duration = Duration::from_millis(500);
 
 impl Site {
@@ -171,7 +171,7 @@ impl Site {
         self.clients.len()
     }
 
-    /// What each node that answers at once knows of the cluster, however old.
+    /// Returns each node's own, possibly stale view of the cluster; `None` for a node that does not respond quickly.
     pub(crate) async fn views(&self) -> Vec<Option<v1::Cluster>> {
         let freshness = Some(v1::Freshness { stale: true, ..Default::default() });
         let mut asked = tokio::task::JoinSet::new();
@@ -191,18 +191,18 @@ impl Site {
         views
     }
 
-    /// A client of all nodes.
+    /// Returns a client for all nodes.
     fn client(&self, deadline: Duration) -> Result<Client> {
         self.cluster.client_with(self.cluster.access.endpoints.clone(), deadline)
     }
 
-    /// Stops a node as systemd does, and starts it again, with the newest program. The answer is how it ended.
+    /// Stops a node as systemd does, and starts it with the newest binary. Returns its exit status.
     ///
     /// # Errors
-    /// When it did not run, or cannot be started.
+    /// If it was not running, or cannot be started.
     pub(crate) async fn restart(&mut self, node: usize) -> Result<Option<ExitStatus>> {
         self.cluster.terminate(node)?;
-        // What does not stop in time is killed.
+        // Kill it if it does not stop in time.
         self.has_stopped(node).await;
         let ended = self.cluster.kill(node)?;
         self.cluster.replace_program(node);
@@ -210,15 +210,15 @@ impl Site {
         Ok(ended)
     }
 
-    /// Sees to what a fault has left to be done.
+    /// Finishes the cleanup that a fault has left.
     ///
     /// # Errors
-    /// When it can never be done.
+    /// If the cleanup cannot succeed.
     pub(crate) async fn tidy(&mut self) -> Result<()> {
         extra_node::see_out(self).await
     }
 
-    /// Takes a look at who leads: the node of the highest term that says so. The answer is that term.
+    /// Updates `leader` from the node with the highest term. Returns that term.
     pub(crate) async fn find_leader(&mut self) -> Option<u64> {
         let views = self.views().await;
         self.leader = None;
@@ -230,8 +230,7 @@ impl Site {
         Some(newest.term)
     }
 
-    /// A node that no fault has in its hands: the leader, when it is to be struck; nobody, while another fault has
-    /// that one.
+    /// Picks a node that no fault has reserved. If the target is the leader, returns `None` while that is reserved.
     fn pick(&mut self) -> Option<usize> {
         let free = self.free();
         match self.leader.filter(|_| self.at_leader) {
@@ -240,14 +239,14 @@ impl Site {
         }
     }
 
-    /// The same, and nobody else has it then.
+    /// Picks a node and reserves it.
     fn take(&mut self) -> Option<usize> {
         let victim = self.pick()?;
         self.taken.insert(victim);
         Some(victim)
     }
 
-    /// The same; when it need not be the leader, one with the program of an earlier version if there is one.
+    /// Reserves a node. Unless the target is the leader, prefers one that runs the previous version.
     fn take_to_restart(&mut self) -> Option<usize> {
         let mut old = self.free();
         old.retain(|node| self.cluster.is_previous(*node));
@@ -263,7 +262,7 @@ impl Site {
         (0..self.nodes()).filter(|node| !self.taken.contains(node)).collect()
     }
 
-    /// Waits a little until a node has stopped by itself; whether it has.
+    /// Waits briefly for a node to exit by itself. Returns whether it did.
     async fn has_stopped(&mut self, node: usize) -> bool {
         let begun = Instant::now();
         while begun.elapsed() < STOPS_WITHIN {
@@ -275,8 +274,8 @@ impl Site {
         false
     }
 
-    /// Looks for nodes that no fault has in its hands and that have ended, which no node may: each is told, with
-    /// how it ended, and started again.
+    /// Restarts unreserved nodes that have exited, which is a violation. Returns these and the other recorded
+    /// violations.
     pub(crate) fn restart_ended(&mut self) -> Result<Vec<(usize, String)>> {
         let mut all = std::mem::take(&mut self.wrong);
         for node in (0..self.nodes()).filter(|node| !self.taken.contains(node)) {
@@ -289,7 +288,7 @@ impl Site {
         Ok(all)
     }
 
-    /// Takes note of what a node may not do, whatever befalls it.
+    /// Records a violation that no fault excuses.
     fn complain(&mut self, node: usize, what: String) {
         self.wrong.push((node, what));
     }

@@ -1,18 +1,18 @@
-//! What clients did and saw, in the order in which it happened: what the checkers judge, and what is kept of
-//! a run. One JSON object per line:
+//! The history: all operations of all clients in real-time order, as in Jepsen. The checkers read it, and it is saved
+//! with one JSON object per line:
 //!
 //! `{"index":7,"time":1203394118,"process":3,"type":"ok","model":"register","f":"read","key":"r4","value":{…}}`
 //!
-//! | field | what it is |
+//! | field | meaning |
 //! |---|---|
-//! | `index` | the line's number, from 0 |
-//! | `time` | nanoseconds since the run began, by a clock that nobody sets |
-//! | `process` | who acts. It does one thing at a time, and ends with an `info`: it never learns what became of that |
-//! | `type` | `invoke`, written before anything is sent; then `ok`: it was done; `fail`: it was not and never will be; `info`: nobody knows |
-//! | `model`, `f` | the workload, and what it does |
-//! | `key` | what it is done to |
-//! | `value` | at `invoke` what is asked, at `ok` what was answered |
-//! | `error` | why not |
+//! | `index` | the line number, from 0 |
+//! | `time` | nanoseconds since the run began, by a monotonic clock |
+//! | `process` | a logical client with one operation at a time. After an `info` it gets a new number |
+//! | `type` | `invoke`, written before the request is sent; then `ok`: it took effect; `fail`: it did not and never will; `info`: indeterminate |
+//! | `model`, `f` | the workload and its function |
+//! | `key` | the object |
+//! | `value` | the arguments for `invoke`, the result for `ok` |
+//! | `error` | the error for `fail` and `info` |
 
 use std::{
     fs::File,
@@ -28,10 +28,10 @@ use std::{
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-/// How a request is refused that may have been done and forgotten.
+/// The refusal of a request whose id has expired. An earlier attempt may have taken effect.
 pub(crate) const TOO_OLD: &str = "REQUEST_TOO_OLD";
 
-/// What a line tells.
+/// The type of an event.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub(crate) enum Kind {
@@ -41,7 +41,7 @@ pub(crate) enum Kind {
     Info,
 }
 
-/// A line.
+/// One line of a history.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct Event {
     pub index: u64,
@@ -59,7 +59,7 @@ pub(crate) struct Event {
     pub error: Option<String>,
 }
 
-/// The history of a run, as it grows.
+/// Records the history of a run.
 pub(crate) struct History {
     now_ns: Box<dyn Fn() -> u64 + Send + Sync>,
     processes: AtomicU64,
@@ -69,19 +69,19 @@ pub(crate) struct History {
 struct Lines {
     out: Box<dyn Write + Send>,
     events: Vec<Event>,
-    /// Of a line that could not be written: then the file is not the history.
+    /// The first write error. If there is one, the file is incomplete.
     failed: Option<io::Error>,
 }
 
 impl History {
-    /// Begins one in a file.
+    /// Starts a history that is written to a file.
     pub(crate) fn begin(file: &Path) -> io::Result<Arc<History>> {
         let begun = Instant::now();
         let now_ns = move || u64::try_from(begun.elapsed().as_nanos()).unwrap_or(u64::MAX);
         Ok(History::timed(BufWriter::new(File::create(file)?), now_ns))
     }
 
-    /// Begins one that tells other time.
+    /// Starts a history with a custom clock.
     pub(crate) fn timed(
         out: impl Write + Send + 'static,
         now_ns: impl Fn() -> u64 + Send + Sync + 'static,
@@ -94,7 +94,7 @@ impl History {
         })
     }
 
-    /// Reads one that was kept.
+    /// Reads a saved history.
     pub(crate) fn read(file: &Path) -> io::Result<Vec<Event>> {
         let lines = BufReader::new(File::open(file)?).lines();
         lines.map(|line| Ok(serde_json::from_str(&line?)?)).collect()
@@ -105,20 +105,20 @@ impl History {
         (self.now_ns)()
     }
 
-    /// Somebody new who acts.
+    /// Returns a new process.
     pub(crate) fn process(self: &Arc<History>, model: &'static str) -> Process {
         Process { history: self.clone(), model, number: self.next_process() }
     }
 
-    /// A copy of what there is so far.
+    /// Returns a copy of the events so far.
     pub(crate) fn events(&self) -> Vec<Event> {
         self.lines().events.clone()
     }
 
-    /// Writes out what is buffered.
+    /// Flushes the file.
     ///
     /// # Errors
-    /// When any line could not be written.
+    /// If any line could not be written.
     pub(crate) fn flush(&self) -> io::Result<()> {
         let mut lines = self.lines();
         match lines.failed.take() {
@@ -137,7 +137,7 @@ impl History {
 
     fn note(&self, mut event: Event) {
         let mut lines = self.lines();
-        // Under the lock: lines and times are in one order.
+        // Read the time under the lock, so that lines are in time order.
         event.time_ns = self.now_ns();
         event.index = lines.events.len() as u64;
         let written = serde_json::to_writer(&mut lines.out, &event).map_err(io::Error::from);
@@ -148,7 +148,7 @@ impl History {
     }
 }
 
-/// Who acts.
+/// A logical client with one operation at a time.
 pub(crate) struct Process {
     history: Arc<History>,
     model: &'static str,
@@ -156,7 +156,7 @@ pub(crate) struct Process {
 }
 
 impl Process {
-    /// Says what is about to be asked.
+    /// Records an invocation. Call it before sending the request.
     pub(crate) fn invoke(&mut self, f: &'static str, key: &str, value: Value) -> Call<'_> {
         let call = Call { process: self, f, key: key.to_owned(), answered: false };
         call.note(Kind::Invoke, value, None);
@@ -164,7 +164,7 @@ impl Process {
     }
 }
 
-/// Something that was asked. Without an answer nobody knows what became of it.
+/// An invoked operation. Dropping it without a result records it as indeterminate.
 #[must_use]
 pub(crate) struct Call<'a> {
     process: &'a mut Process,
@@ -174,19 +174,19 @@ pub(crate) struct Call<'a> {
 }
 
 impl Call<'_> {
-    /// It was done.
+    /// Records that it took effect.
     pub(crate) fn ok(mut self, value: Value) {
         self.answered = true;
         self.note(Kind::Ok, value, None);
     }
 
-    /// It was not done, and never will be.
+    /// Records that it did not take effect, and never will.
     pub(crate) fn fail(mut self, why: String) {
         self.answered = true;
         self.note(Kind::Fail, Value::Null, Some(why));
     }
 
-    /// Takes what a client heard to a question that changes nothing: without an answer there was none.
+    /// Records the result of a read. Any error is a `fail`, since a read has no effect.
     pub(crate) fn hear_of<A>(self, answer: &Result<A, client::Error>, value: impl Fn(&A) -> Value) {
         match answer {
             Ok(answer) => self.ok(value(answer)),
@@ -194,7 +194,7 @@ impl Call<'_> {
         }
     }
 
-    /// Takes what a client heard. What was refused was not done; whatever else is not known.
+    /// Records the result of a write. A definite refusal is a `fail`, and any other error is indeterminate.
     pub(crate) fn hear<A>(self, answer: &Result<A, client::Error>, value: impl Fn(&A) -> Value) {
         match answer {
             Ok(answer) => self.ok(value(answer)),
@@ -203,7 +203,7 @@ impl Call<'_> {
         }
     }
 
-    /// Nobody knows.
+    /// Records it as indeterminate.
     pub(crate) fn info(mut self, why: String) {
         self.unknown(Some(why));
     }
@@ -237,8 +237,8 @@ impl Drop for Call<'_> {
     }
 }
 
-/// Whether a refusal says for certain that nothing was done, although an earlier attempt may have gone unanswered:
-/// the law asks whether it knows the request first, and what these say never turns back.
+/// Whether a refusal is definite, even after an earlier attempt without a response. The state machine looks up the
+/// request id first, and these conditions are permanent.
 fn is_final(error: &client::Error) -> bool {
     matches!(
         error.reason().as_str(),
@@ -246,24 +246,24 @@ fn is_final(error: &client::Error) -> bool {
     )
 }
 
-/// A refusal by its stable reason, anything else by its sentence.
+/// Returns an error's stable reason, or else its message.
 fn word(error: &client::Error) -> String {
     let reason = error.reason();
     if reason.is_empty() { error.to_string() } else { reason }
 }
 
-/// How something that was asked ended.
+/// The completion of an operation.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) enum End {
-    /// When it was answered, and what.
+    /// The time in ns and the result.
     Ok(u64, Value),
-    /// When it was refused, and why.
+    /// The time in ns and the error.
     Fail(u64, String),
-    /// Nobody knows.
+    /// Indeterminate.
     Unknown,
 }
 
-/// Something that was asked, and how it ended.
+/// An invocation paired with its completion.
 #[derive(Clone, Debug)]
 pub(crate) struct Operation {
     pub f: String,
@@ -273,7 +273,7 @@ pub(crate) struct Operation {
     pub end: End,
 }
 
-/// What was done under a model, in the order of asking. What is still open at the end is unknown.
+/// Returns a workload's operations in order of invocation. Those without a completion are indeterminate.
 pub(crate) fn operations(events: &[Event], model: &str) -> Vec<Operation> {
     let mut all: Vec<Operation> = Vec::new();
     let mut open = std::collections::BTreeMap::new();

@@ -1,7 +1,7 @@
-//! Workloads on a cluster of real processes, what befalls it, and what must hold whatever does.
+//! Fault tests in the style of Jepsen: workloads, a nemesis and checkers, on a cluster of real processes.
 //!
-//! A [`run`] starts a cluster of the lab, has clients use it and faults strike it, several at once and each
-//! with proof, and keeps the [history](history) of what clients saw. Checkers judge that history.
+//! A [`run`] starts a lab cluster. Clients use it while the nemesis injects several faults at a time, each with
+//! evidence that it took effect. Checkers then verify the [history](history) of the clients' operations.
 
 mod afterwards;
 mod checker;

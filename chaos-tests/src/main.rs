@@ -1,4 +1,4 @@
-//! Runs that would find the bug.
+//! The command line for fault tests, simulations and soak tests.
 #![allow(
     clippy::print_stdout,
     clippy::print_stderr,
@@ -179,7 +179,7 @@ async fn main() -> ExitCode {
     }
 }
 
-/// The answer is 0 when nothing is wrong and that means something, else 1.
+/// Returns exit code 0 only if the run is conclusive and has no violation, else 1.
 async fn execute(command: Command) -> Result<ExitCode> {
     match command {
         Command::Run(Run { seed, options }) => {
@@ -199,7 +199,7 @@ async fn execute(command: Command) -> Result<ExitCode> {
             if !simulation_notices(InjectedBug::RestoresLeader)? {
                 code = ExitCode::FAILURE;
             }
-            // Others rent nothing.
+            // Only a renting run can detect this bug.
             let bug = InjectedBug::RetryWithoutLooking;
             println!("{bug}");
             if make_rented(Renting { seed: None, vms: 20, bug, out }).await? != ExitCode::SUCCESS {
@@ -224,9 +224,9 @@ async fn execute(command: Command) -> Result<ExitCode> {
 
 const SIGABRT: i32 = 6;
 
-/// Simulates in a process of its own: what is broken is so for a whole process, and so are its clocks. No time
-/// of the machine passes there: the HTTP/2 library forgets streams by it, and whoever waits on a connection that
-/// breaks is told in an order that depends on that.
+/// Simulates in a child process, since injected bugs and stopped clocks apply to a whole process. Real time must not
+/// pass there: the HTTP/2 library expires streams by it, which changes the order in which the waiters on a broken
+/// connection are woken.
 fn simulate_apart(asked: &Simulate) -> Result<ExitCode> {
     if asked.trace.is_some() && asked.count > 1 {
         bail!("--trace is for one seed");
@@ -234,7 +234,7 @@ fn simulate_apart(asked: &Simulate) -> Result<ExitCode> {
     let mut apart = std::process::Command::new(std::env::current_exe()?);
     apart.args(std::env::args_os().skip(1)).arg("--inside").envs(asked.bug.environment());
     if asked.seed.is_none() {
-        // Where no time passes nothing can be drawn but always the same.
+        // With stopped clocks, the child would always draw the same seed.
         apart.args(["--seed", &fastrand::u64(..1 << 48).to_string()]);
     }
     match lab::stopped_clocks() {
@@ -245,16 +245,15 @@ fn simulate_apart(asked: &Simulate) -> Result<ExitCode> {
         return Err(apart.exec().into());
     }
     let ended = apart.status()?;
-    // A leader panics that finds a log shorter than it was, and what panics while that is cleaned up after ends
-    // the process.
+    // A leader panics if it finds a log shorter than before, and a second panic during unwinding aborts the process.
     let aborted = ended.signal() == Some(SIGABRT) && asked.bug == InjectedBug::NeverSyncs;
     let noticed = ended.code() == Some(1) || aborted;
     println!("{} was {}noticed", asked.bug, if noticed { "" } else { "not " });
     Ok(if noticed { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 
-/// Whether one of many seeds notices a bug that a run of processes has no time for: they take longer to start than the
-/// others take to elect.
+/// Whether any of many simulated seeds detects a bug. Real processes cannot trigger it: a restart takes longer than an
+/// election.
 fn simulation_notices(bug: InjectedBug) -> Result<bool> {
     const SEEDS: &str = "100";
     let begun = Instant::now();
@@ -309,7 +308,7 @@ fn simulate_all(asked: &Simulate) -> Result<ExitCode> {
     Ok(if bad == 0 { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 
-/// Ends with the first run that is not good.
+/// Runs a soak test. Stops at the first run that fails.
 async fn soak(
     Soaking { hours, segment_minutes, nodes, previous, out }: Soaking,
 ) -> Result<ExitCode> {
@@ -344,7 +343,7 @@ async fn make(seed: u64, options: Options) -> Result<ExitCode> {
     Ok(if good { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 
-/// Rents machines; with a bug it must be noticed.
+/// Runs the renting test. With an injected bug, it succeeds only if the bug is detected.
 async fn make_rented(Renting { seed, vms, bug, out }: Renting) -> Result<ExitCode> {
     let seed = seed.unwrap_or_else(|| fastrand::u64(..));
     let out = out.join(format!("rent-{seed}"));
@@ -360,7 +359,7 @@ async fn make_rented(Renting { seed, vms, bug, out }: Renting) -> Result<ExitCod
     Ok(if good { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 
-/// The directory with all programs, where this one lies.
+/// Returns this binary's directory, which has all the others.
 fn programs() -> Result<PathBuf> {
     let me = std::env::current_exe()?;
     Ok(me.parent().context("this program lies nowhere")?.to_owned())
@@ -370,7 +369,7 @@ async fn summarize(seed: u64, options: Options) -> Result<Summary> {
     if let Err(why) = is_possible() {
         bail!("{why}");
     }
-    // Nodes run in directories of their own.
+    // Nodes have their own working directories, so the path must be absolute.
     let whole = |file: PathBuf| {
         file.canonicalize().with_context(|| format!("cannot find {}", file.display()))
     };

@@ -1,4 +1,4 @@
-//! Who strikes: faults of every kind, one after the other in each lane, and beside each other in several.
+//! The nemesis: injects faults of every kind, one at a time in each lane, with all lanes in parallel.
 
 use std::{collections::BTreeSet, time::Duration};
 
@@ -11,70 +11,70 @@ use crate::{
     history::History,
 };
 
-/// How long a fault lasts, and how long its lane is quiet then, milliseconds.
+/// The durations of a fault, of a long fault, and of the pause after one, ms.
 const FAULT_MS: std::ops::Range<u64> = 2_000..7_000;
 const LONG_MS: std::ops::Range<u64> = 12_000..20_000;
 const QUIET_MS: std::ops::Range<u64> = 1_000..5_000;
-/// How many times in a round what comes more often comes.
+/// How many times a favoured kind occurs in a round.
 const OFTEN: usize = 4;
-/// Between two looks at who leads.
+/// The interval for polling the leader.
 const LOOK: Duration = Duration::from_millis(500);
 
-/// What a run is to have more of than chance alone would bring.
+/// Biases the choice of faults.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Leaning {
-    /// Kinds that come more often.
+    /// The favoured kinds.
     pub often: &'static [&'static str],
-    /// One in so many lasts longer than the lease of a host; half as many of a kind that was not seen to happen yet.
+    /// One fault in this many outlasts a host's lease; half as often for a kind that has no evidence yet.
     pub long_one_in: u8,
 }
 
 impl Leaning {
-    /// To nothing.
+    /// No bias.
     pub(crate) const NONE: Leaning = Leaning { often: &[], long_one_in: 5 };
 }
 
-/// A fault that was struck. Times are nanoseconds since the run began.
+/// An injected fault. Times are nanoseconds since the run began.
 #[derive(Clone, Debug, Serialize)]
 pub struct Strike {
-    /// Its kind.
+    /// The name of its kind.
     pub kind: &'static str,
-    /// When it was struck.
+    /// When it was injected.
     pub begun_ns: u64,
-    /// When it was mended.
+    /// When it was healed.
     pub ended_ns: u64,
-    /// Whom it struck, from 0.
+    /// The affected nodes, numbered from 0.
     pub nodes: Vec<usize>,
     /// Whether the leader was among them.
     pub leader: bool,
-    /// How it is known to have happened; none when it is not.
+    /// The evidence that it took effect, if any.
     pub proof: Option<String>,
-    /// Why there is no proof.
+    /// Why there is no evidence.
     pub doubt: Option<String>,
 }
 
-/// Who led, as far as anybody said.
+/// A period with one leader and term, as the nodes reported it.
 #[derive(Clone, Copy, Debug, Serialize)]
 pub struct Reign {
-    /// From when on, nanoseconds since the run began.
+    /// Its start, nanoseconds since the run began.
     pub since_ns: u64,
-    /// The node, from 0; none while nobody was known.
+    /// The leader, numbered from 0; `None` if it was unknown.
     pub leader: Option<usize>,
-    /// Its term.
+    /// The Raft term.
     pub term: u64,
 }
 
-/// What has befallen a cluster.
+/// The nemesis' log of faults and leaders.
 #[derive(Debug, Default)]
 pub(crate) struct Storm {
     pub strikes: Vec<Strike>,
     pub reigns: Vec<Reign>,
-    /// Nodes that ended by themselves, and how; each way once.
+    /// Nodes that exited by themselves or misbehaved, each with a description.
     pub ended: BTreeSet<(usize, String)>,
 }
 
 impl Storm {
-    /// Kinds of which nobody knows for certain that they have struck the leader.
+    /// Returns the kinds that have not yet provably affected the leader.
     pub(crate) fn missing(&self) -> Vec<&'static str> {
         let hit = |kind: &str| {
             let mut strikes = self.strikes.iter().filter(|strike| strike.kind == kind);
@@ -84,31 +84,31 @@ impl Storm {
     }
 }
 
-/// A lane: what it does next, and what is under way.
+/// The schedule of one lane.
 struct Course {
-    /// Kinds that are still to come in this round.
+    /// The kinds that are left in this round.
     round: Vec<&'static Kind>,
     lane: Lane,
     leaning: Leaning,
     random: fastrand::Rng,
     next: Instant,
-    /// What comes next, when it could not be struck yet.
+    /// The next fault, if it could not be injected yet.
     drawn: Option<Turn>,
     under_way: Option<(Box<dyn Fault>, Strike)>,
 }
 
-/// What comes next in a lane. It is drawn once, however long it has to wait for somebody to strike.
+/// A lane's next fault. It is drawn once, however long it waits for a target.
 struct Turn {
     kind: &'static Kind,
     at_leader: bool,
-    /// What the fault itself draws from.
+    /// The random numbers for the fault itself.
     random: fastrand::Rng,
     lasts: Duration,
 }
 
 impl Course {
     fn new(lane: Lane, seed: u64, leaning: Leaning) -> Course {
-        // Its own: what one lane draws does not depend on how the others get on.
+        // Each lane has its own generator, so that its draws do not depend on the other lanes.
         let random = fastrand::Rng::with_seed(seed ^ (lane as u64 + 1));
         let (next, drawn, under_way) = (Instant::now(), None, None);
         let mut course =
@@ -121,7 +121,7 @@ impl Course {
         Duration::from_millis(self.random.u64(ms))
     }
 
-    /// What comes next. Kinds that are missing come before the others of a round.
+    /// Draws the next fault. The kinds in `missing` come first in a round.
     fn draw(&mut self, missing: &[&str]) -> Turn {
         if let Some(drawn) = self.drawn.take() {
             return drawn;
@@ -132,12 +132,12 @@ impl Course {
             let ours = KINDS.iter().filter(|kind| kind.lane == self.lane);
             self.round = ours.flat_map(|kind| std::iter::repeat_n(kind, times(kind))).collect();
             self.random.shuffle(&mut self.round);
-            // The last one comes next.
+            // Kinds are popped from the end.
             self.round.sort_by_key(|kind| missing.contains(&kind.name) || often(kind));
         }
         let kind = self.round.pop().expect("every lane has kinds");
         let at_leader = self.random.bool() || missing.contains(&kind.name);
-        // What is still to be seen is over sooner.
+        // Kinds without evidence are less often long, so that they are retried sooner.
         let one_in = self.leaning.long_one_in * if missing.contains(&kind.name) { 2 } else { 1 };
         let is_long = self.random.u8(..one_in) == 0 || kind.is_slow;
         let lasts = self.duration(if is_long { LONG_MS } else { FAULT_MS });
@@ -155,10 +155,10 @@ pub(crate) struct Nemesis<'a> {
 }
 
 impl Nemesis<'_> {
-    /// Strikes until `is_enough`, and mends everything.
+    /// Injects faults until `is_enough`, then heals all.
     ///
     /// # Errors
-    /// When something cannot be struck or mended: then what was seen means nothing.
+    /// If a fault cannot be injected or healed, which invalidates the run.
     pub(crate) async fn rage(
         &mut self,
         mut is_enough: impl FnMut(&Storm) -> bool,
@@ -200,7 +200,7 @@ impl Nemesis<'_> {
 
     async fn strike(&mut self, course: &mut Course, storm: &mut Storm) -> Result<()> {
         let turn = course.draw(&storm.missing());
-        // Whom it strikes must not be whom an earlier look saw.
+        // The leader may have changed since the last poll.
         self.note_leader(storm).await?;
         let (kind, lasts) = (turn.kind, turn.lasts);
         self.site.at_leader = turn.at_leader;
@@ -213,7 +213,7 @@ impl Nemesis<'_> {
             fault.strike(self.site).await.with_context(|| format!("cannot strike {}", kind.name))?
         };
         if nodes.is_empty() {
-            // It comes again when there is somebody to be struck.
+            // Retry when a target is available.
             course.drawn = Some(turn);
             course.next = Instant::now() + LOOK;
             return Ok(());

@@ -1,4 +1,4 @@
-//! A run as a page that needs nothing else.
+//! Renders a run as a self-contained HTML page.
 
 use std::fmt::Write;
 
@@ -11,10 +11,10 @@ use crate::{
 
 const WIDTH: f64 = 1_200.0;
 const ROW: usize = 18;
-/// Where the names end.
+/// The width of the column of labels.
 const LEFT: f64 = 140.0;
 
-/// Renders it.
+/// Returns the page.
 pub(crate) fn render(summary: &Summary, storm: &Storm, events: &[Event]) -> String {
     let mut page = String::new();
     let word = if summary.is_good() { "good" } else { "bad" };
@@ -35,7 +35,7 @@ pub(crate) fn render(summary: &Summary, storm: &Storm, events: &[Event]) -> Stri
     page
 }
 
-/// Faults, leaders, and what was done in each second.
+/// Draws the faults, the leaders, and the operations per second.
 fn timeline(summary: &Summary, storm: &Storm, events: &[Event]) -> String {
     let end_ns = events.last().map_or(1, |event| event.time_ns.max(1));
     let x = |at_ns: u64| LEFT + (WIDTH - LEFT) * at_ns as f64 / end_ns as f64;
@@ -82,7 +82,7 @@ fn timeline(summary: &Summary, storm: &Storm, events: &[Event]) -> String {
     svg + "</svg>"
 }
 
-/// What was done in each second, and of what nobody knows.
+/// Draws the completed and the indeterminate operations of each second.
 fn bars(events: &[Event], end_ns: u64, top: usize, x: &impl Fn(u64) -> f64) -> String {
     const SECOND_NS: u64 = 1_000_000_000;
     const HEIGHT: f64 = 90.0;

@@ -1,8 +1,8 @@
-//! A run on rented machines: VMs are made and deleted at five providers at once, each with the habits of a vendor. Each goes
-//! through every fault that a simulated cloud has, and the nodes die that rent there. In the end what is billed must be what
-//! VMs want.
+//! The fault test for rented machines. VMs are created and deleted at five simulated providers, each of which behaves
+//! like a real vendor. Each provider gets every fault of the simulated cloud, and the nodes that rent there are killed.
+//! At the end, the billed machines must match the VMs.
 //!
-//! Its nodes share this machine's network: a cloud's API without TLS may only be there.
+//! The nodes share this machine's network, because a cloud API without TLS is allowed only on loopback.
 
 mod deaths;
 
@@ -26,68 +26,68 @@ use crate::{
     },
 };
 
-/// What a run is to be like.
+/// The parameters of a renting run.
 #[derive(Clone, Debug)]
 pub struct RentingPlan {
-    /// Repeats the choices of a run.
+    /// The seed of all random choices.
     pub seed: u64,
-    /// How many VMs are made.
+    /// How many VMs to create.
     pub vms: usize,
-    /// What is broken on purpose.
+    /// The bug to inject on purpose.
     pub bug: InjectedBug,
     /// The directory with the programs.
     pub programs: PathBuf,
-    /// Where everything is kept that comes out: `history.jsonl`, and the logs of the nodes when something is wrong.
+    /// The output directory: `history.jsonl`, and the nodes' logs if there is a violation.
     pub out: PathBuf,
 }
 
-/// What came out.
+/// The result of a renting run.
 #[derive(Clone, Debug)]
 pub struct Rented {
     plan: RentingPlan,
-    /// VMs that were made.
+    /// The number of VMs created.
     made: usize,
-    /// How often a node died that rented.
+    /// How often a node that rents was killed.
     deaths: usize,
-    /// What did not befall a provider that was to.
+    /// Planned faults that never occurred.
     spared: Vec<String>,
-    /// What does not hold.
+    /// The violations; empty if the history is valid.
     pub violations: Vec<Violation>,
-    /// VMs of which nobody knows whether they were made, or deleted.
+    /// VMs whose creation or deletion is indeterminate.
     undecided: Vec<String>,
 }
 
 const NODES: usize = 3;
-/// A node asks a region ten times a second at most, so many VMs need several.
+/// A node sends at most ten requests a second to a region, so many VMs need several regions.
 const VMS_PER_REGION: usize = 20;
 const REGIONS_EACH: (usize, usize) = (1, 2);
-/// With fewer VMs a run need not bring every fault to every provider.
+/// A run with fewer VMs need not inject every fault at every provider.
 const VMS_WHOLE: usize = 100;
-/// Answers that each region loses at first, when something is broken on purpose.
+/// With an injected bug, each region drops this many responses at the start.
 const LOST: usize = 8;
-/// Over which time VMs are made: so long, and so much longer for each.
+/// The period over which VMs are created: a base, and an extra for each VM.
 const TIME_MS: (u64, u64) = (20_000, 250);
-/// No operation waits for another one: only the cloud limits how fast VMs are made.
+/// With enough workers, only the cloud limits how fast VMs are created.
 const WORKERS: &str = "vm-operations-workers";
 const WORKERS_MAX: u64 = 1_000;
 /// A machine type that each region has.
 const MACHINE: &str = "small-1";
-/// How long it may take until everything is as it is to be. A machine that may turn up is looked for for a minute, and in
-/// tests one that no VM wants is deleted after another.
+/// How long the cluster may take to converge. Drivers wait a minute for a machine that may still appear, and in tests
+/// delete an unwanted machine after another minute.
 const CALM: Duration = Duration::from_secs(300);
-/// How long the cloud's prices may take to be known.
+/// The timeout for learning the cloud's prices.
 const PATIENCE: Duration = Duration::from_secs(90);
-/// From one spot machine that is taken back to the next.
+/// The interval between preemptions of spot machines.
 const TAKEN_BACK: Duration = Duration::from_secs(4);
-/// Between two looks.
+/// The polling interval.
 const LOOK: Duration = Duration::from_millis(500);
-/// From one line about how far the run is to the next.
+/// The interval between progress messages.
 const TOLD: Duration = Duration::from_secs(15);
 
-/// Makes a run. `tell` hears of each step.
+/// Runs the test. `tell` receives progress messages.
 ///
 /// # Errors
-/// When there was no run: the cluster did not start, or a node did not come back.
+/// If the run was aborted: the cluster did not start, or a node did not restart.
 pub async fn rent(plan: &RentingPlan, tell: impl Fn(&str) + Sync) -> Result<Rented> {
     std::fs::create_dir_all(&plan.out)?;
     let each = plan.vms / VMS_PER_REGION / VENDORS.len();
@@ -107,7 +107,7 @@ pub async fn rent(plan: &RentingPlan, tell: impl Fn(&str) + Sync) -> Result<Rent
     let load = Load::new(&cluster, history.clone())?;
     let mut used = regions.clone();
     if plan.bug != InjectedBug::Nothing {
-        // Only there it is seen who asks again for a machine that was made.
+        // A blind retry rents a second machine only in regions without idempotency keys.
         used.retain(|region| !region.keeps_keys);
         cloud.lose_answers(LOST);
     }
@@ -138,7 +138,7 @@ pub async fn rent(plan: &RentingPlan, tell: impl Fn(&str) + Sync) -> Result<Rent
         spared.push("all providers [a spot machine that is taken back]".to_owned());
     }
     cloud.calm();
-    // What has failed already need not come to rest.
+    // A run that has failed already need not converge.
     if cloud.doubled() == 0 {
         tell("nothing more goes wrong");
         for node in 0..NODES {
@@ -167,7 +167,7 @@ pub async fn rent(plan: &RentingPlan, tell: impl Fn(&str) + Sync) -> Result<Rent
     Ok(Rented { plan: plan.clone(), made, deaths, spared, violations, undecided })
 }
 
-/// Adds the providers to the cluster, each with so many regions, and waits until VMs can be rented everywhere.
+/// Adds the providers, with `each` regions each, and waits until all regions have prices.
 async fn offer(cluster: &Cluster, cloud: &SimulatedCloud, each: usize, out: &Path) -> Result<()> {
     let credentials = out.canonicalize()?.join("credentials");
     std::fs::write(&credentials, "any text will do")?;
@@ -203,14 +203,14 @@ async fn offer(cluster: &Cluster, cloud: &SimulatedCloud, each: usize, out: &Pat
     Ok(())
 }
 
-/// Ends when a machine was rented for an order that had one.
+/// Returns once an order has got a second machine.
 async fn rents_twice(cloud: &SimulatedCloud) {
     while cloud.doubled() == 0 {
         tokio::time::sleep(LOOK).await;
     }
 }
 
-/// Takes a spot machine back now and then, and never ends.
+/// Preempts a spot machine at intervals, forever.
 async fn take_back(cloud: &SimulatedCloud, seed: u64, count: &AtomicUsize) {
     let mut random = fastrand::Rng::with_seed(seed);
     loop {
@@ -219,12 +219,12 @@ async fn take_back(cloud: &SimulatedCloud, seed: u64, count: &AtomicUsize) {
     }
 }
 
-/// How often something was done.
+/// Counts the successful operations with the function `f`.
 fn count(rows: &[Operation], f: &str) -> usize {
     rows.iter().filter(|row| row.f == f && matches!(row.end, End::Ok(..))).count()
 }
 
-/// Says now and then how far the run is, and never ends.
+/// Reports progress at intervals, forever.
 async fn tell_progress(load: &Load, cloud: &SimulatedCloud, tell: &(dyn Fn(&str) + Sync)) {
     let begun = Instant::now();
     loop {
@@ -238,7 +238,7 @@ async fn tell_progress(load: &Load, cloud: &SimulatedCloud, tell: &(dyn Fn(&str)
     }
 }
 
-/// Waits until what is billed is what VMs want, and notes what is billed then.
+/// Waits until the billed machines match the VMs, then records them in the history.
 async fn settle(load: &Load, cloud: &SimulatedCloud, tell: &(dyn Fn(&str) + Sync)) {
     let there = there(&operations(&load.history.events(), MODEL));
     let (wanted, begun): (Vec<String>, _) = (there.into_keys().collect(), Instant::now());
@@ -256,7 +256,7 @@ async fn settle(load: &Load, cloud: &SimulatedCloud, tell: &(dyn Fn(&str) + Sync
 }
 
 impl Rented {
-    /// Whether nothing is wrong, and that means something.
+    /// Whether the run is conclusive and has no violation.
     #[must_use]
     pub fn is_good(&self) -> bool {
         let is_whole = self.made == self.plan.vms && self.deaths > 0;

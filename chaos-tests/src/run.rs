@@ -1,4 +1,4 @@
-//! A run: a cluster, those who use it, what befalls it, and what comes out.
+//! One test run: starts a cluster, runs the workloads and the nemesis, and checks the history.
 
 use std::{
     path::{Path, PathBuf},
@@ -20,40 +20,40 @@ use crate::{
     workload::{GUEST, HostKind, lists, lives, locks, queue, registers, rentals, watches},
 };
 
-/// What a run is to be like.
+/// The parameters of a run.
 #[derive(Clone, Debug)]
 pub struct Plan {
-    /// Repeats the choices of a run: which faults, in which order, at whom, for how long.
+    /// The seed for the faults' order, targets and durations.
     pub seed: u64,
-    /// How many nodes.
+    /// The number of nodes.
     pub nodes: usize,
-    /// How long faults strike; up to four times as long when one of them has not been seen to happen by then.
+    /// How long to inject faults; up to ten times as long while some kind has no evidence.
     pub storm: Duration,
-    /// The program of an earlier version that all nodes begin with, if any: they are upgraded one by one meanwhile.
+    /// The binary of an earlier version that all nodes start with, if any. They are upgraded one by one during the run.
     pub previous: Option<PathBuf>,
-    /// What is broken on purpose. Such a run ends as soon as a checker has noticed.
+    /// The bug to inject on purpose. The run ends as soon as a checker detects it.
     pub bug: InjectedBug,
     /// The directory with the programs.
     pub programs: PathBuf,
-    /// Where everything is kept that comes out: `history.jsonl`, `summary.json`, `index.html`, and the logs of
-    /// the nodes when something is wrong.
+    /// The output directory: `history.jsonl`, `summary.json`, `index.html`, and the nodes' logs if there is a
+    /// violation.
     pub out: PathBuf,
 }
 
-/// How long a host's lease lasts: as short as can be, so that hosts are lost.
+/// The hosts' lease TTL is the shortest possible, so that hosts get lost.
 const LEASE: &str = "host-lease-ttl-ms";
 const LEASE_MS: u64 = 10_000;
-/// In a longer run the state becomes large, and to write all of it as often as in a short one would keep two processors
-/// busy with nothing else.
+/// Runs longer than this take fewer snapshots. Their state grows large, and frequent snapshots would keep two CPUs
+/// busy.
 const LONG: Duration = Duration::from_secs(600);
 const SNAPSHOT_ENTRIES: u64 = 10_000;
-/// Between two looks of the checkers at a run in which something is broken.
+/// The interval for running the checkers during a run with an injected bug.
 const LOOK: Duration = Duration::from_secs(5);
 
-/// Why this machine can have no such run, if it cannot.
+/// Checks that this machine supports all faults.
 ///
 /// # Errors
-/// The reason in a sentence.
+/// If it does not, with the reason.
 pub fn is_possible() -> Result<(), String> {
     lab::is_possible()?;
     lab::disks_are_possible()?;
@@ -65,16 +65,15 @@ pub fn is_possible() -> Result<(), String> {
     lab::wall_clocks_are_possible()
 }
 
-/// What a run leans to: there are faults without which nothing shows that something is broken, and chance alone may have
-/// them come late.
+/// Returns the bias for a run. Some bugs show only under certain faults, which chance alone may bring too late.
 fn leaning(plan: &Plan) -> Leaning {
     let often = |often| Leaning { often, ..Leaning::NONE };
     match plan.bug {
         InjectedBug::NeverSyncs => often(&["power-cut", "power-cut-of-all"]),
         InjectedBug::WallClockLeases => often(&["clock-jump"]),
-        // A call must be under way when who made it owns the host no more.
+        // A driver call must be in flight when its node loses the host.
         InjectedBug::IgnoresFence => Leaning { often: &["kill", "pause"], long_one_in: 2 },
-        // All nodes are to be upgraded.
+        // All nodes must be upgraded.
         InjectedBug::Nothing if plan.previous.is_some() => often(&["restart"]),
         InjectedBug::Nothing
         | InjectedBug::NoPause
@@ -89,10 +88,10 @@ fn leaning(plan: &Plan) -> Leaning {
     }
 }
 
-/// Makes a run. `tell` hears of each step. The answer says what was found; whether that is good it says too.
+/// Runs a test. `tell` receives progress messages. Violations are in the summary, and are not errors.
 ///
 /// # Errors
-/// When there was no run: the cluster did not start, or nothing can be written.
+/// If the run was aborted: the cluster did not start, or the output cannot be written.
 pub async fn run(plan: &Plan, tell: impl Fn(&str) + Sync) -> Result<Summary> {
     fastrand::seed(plan.seed);
     std::fs::create_dir_all(&plan.out)?;
@@ -128,7 +127,7 @@ pub async fn run(plan: &Plan, tell: impl Fn(&str) + Sync) -> Result<Summary> {
             noticed = notices(plan.bug, &wrong).then(|| begun.elapsed());
         }
         let over = begun.elapsed() > plan.storm;
-        // A fault that was not seen to happen comes again; but not for ever.
+        // Continue until every kind of fault has evidence, but not forever.
         let proven = storm.missing().is_empty() || begun.elapsed() > plan.storm * 10;
         noticed.is_some() || (over && (proven || plan.bug != InjectedBug::Nothing))
     });
@@ -136,14 +135,14 @@ pub async fn run(plan: &Plan, tell: impl Fn(&str) + Sync) -> Result<Summary> {
     let struck_ns = history.now_ns();
 
     let mut after = Afterwards::default();
-    // What is broken need not come to rest, once that is noticed.
+    // Once the injected bug is detected, the cluster need not converge.
     if noticed.is_none() {
         tell("everything is mended");
         users.rest().await;
         after.heal(&mut site, &mut users).await;
         after.read_logs(&site);
     }
-    // Before nodes are lost for good: guards end guests then.
+    // Read the records before the restore, which loses nodes for good and makes guards end guests.
     if let Err(error) = note_instances(&hosts, &history) {
         after.complain("hosts", format!("what they have written down cannot be read: {error:#}"));
     }
@@ -168,12 +167,12 @@ pub async fn run(plan: &Plan, tell: impl Fn(&str) + Sync) -> Result<Summary> {
     Ok(summary)
 }
 
-/// What the checkers find in the middle of a run.
+/// Runs the checkers on the history so far.
 fn wrong_so_far(history: &History, storm: &Storm, hosts: &HostRecords) -> Vec<Violation> {
     let mut wrong = judge(&history.events());
     wrong.violations.extend(ended(storm));
-    // One that is being written is read the next time. A guest that moves while one host is read and then the other
-    // seems to be executed by both: not twice.
+    // A record that is being written is read next time. A guest that migrates between the reads of two hosts seems to
+    // run on both, so a violation must appear in two reads.
     let mut looks = [(); 2].map(|()| {
         let told = hosts.read().unwrap_or_default();
         let instances: Vec<_> = told.into_iter().map(Instance::of).collect();
@@ -187,7 +186,7 @@ fn wrong_so_far(history: &History, storm: &Storm, hosts: &HostRecords) -> Vec<Vi
     wrong.violations
 }
 
-/// Makes the image that real guests boot from.
+/// Creates the image that real guests boot from.
 fn import_guest(cluster: &Cluster, out: &Path) -> Result<()> {
     let kernel = out.canonicalize()?.join("idle-kernel");
     std::fs::write(&kernel, lab::idle_kernel())?;
@@ -195,18 +194,18 @@ fn import_guest(cluster: &Cluster, out: &Path) -> Result<()> {
     cluster.novacron(0, &["image", "create", GUEST, "--kernel", kernel]).map(drop)
 }
 
-/// Judges a history that was kept.
+/// Checks a saved history.
 ///
 /// # Errors
-/// When it cannot be read.
+/// If it cannot be read.
 pub fn judge_file(history: &Path) -> Result<Judgement> {
     Ok(judge(&History::read(history)?))
 }
 
-/// What is looked at all the time: that the nodes run.
+/// The model name for violations by a node's process, such as an unexpected exit.
 const PROCESS: &str = "process";
 
-/// Nodes that ended, or did another thing that no node may do.
+/// Returns a violation for each node that exited or misbehaved.
 fn ended(storm: &Storm) -> impl Iterator<Item = Violation> {
     storm.ended.iter().map(|(node, how)| Violation {
         model: PROCESS,
@@ -224,11 +223,11 @@ fn keep_logs(site: &Site, out: &Path) -> Result<()> {
     Ok(())
 }
 
-/// Whether a bug that was planted is noticed, by the checker whose matter it is.
+/// Whether an injected bug was detected by a checker that is responsible for it.
 #[must_use]
 pub fn notices(bug: InjectedBug, violations: &[Violation]) -> bool {
     let models: &[&str] = match bug {
-        // What a power cut leaves of a log that was never synced can have holes: then its node does not run.
+        // After a power cut, a log that was never synced can have holes. Its node then refuses to start.
         InjectedBug::NeverSyncs => &[registers::MODEL, lists::MODEL, watches::MODEL, PROCESS],
         InjectedBug::ReadsLocally => &[registers::MODEL, lists::MODEL],
         InjectedBug::ForgetsRequests => &[registers::MODEL, lives::MODEL, queue::MODEL],
@@ -245,12 +244,12 @@ pub fn notices(bug: InjectedBug, violations: &[Violation]) -> bool {
         | InjectedBug::UnsyncedFence => &[instances::MODEL],
         InjectedBug::Nothing => &[],
     };
-    // A node that is killed from outside has noticed nothing.
+    // A node that was killed by a signal has detected nothing.
     let counts = |it: &Violation| it.model != PROCESS || it.what.contains("exit status");
     violations.iter().any(|violation| models.contains(&violation.model) && counts(violation))
 }
 
-/// What has befallen the cluster is told by its kind.
+/// Returns the kinds of faults that were active at a time.
 pub(crate) fn window(storm: &Storm, at_ns: u64) -> impl Iterator<Item = &'static str> {
     let there = storm
         .strikes

@@ -1,8 +1,8 @@
-//! A cluster in a simulated world: its nodes, what is between them, their clocks and the disks under their logs
-//! are steps of one thread, and every choice comes from one seed.
+//! Deterministic simulation. Nodes, network, clocks and the disks under the logs all run on one thread, and every
+//! choice comes from one seed.
 //!
-//! Real are the stores: proposals and reads, the law, snapshots, elections, and what nodes say to each other.
-//! Not here are TLS, the log's files and sled (real processes are for those), and everything above the store.
+//! The stores are real: proposals and reads, the state machine, snapshots, elections and the peer protocol. TLS, the
+//! log's files and sled are left to tests with real processes. Nothing above the store is simulated.
 
 mod clients;
 mod node;
@@ -37,48 +37,48 @@ use nodes::Nodes;
 use trace::Trace;
 use weather::Weather;
 
-/// What is simulated.
+/// The parameters of a simulation.
 #[derive(Clone, Debug)]
 pub struct SimulationPlan {
-    /// What every choice is made from.
+    /// The seed of all random choices.
     pub seed: u64,
-    /// How many nodes.
+    /// The number of nodes.
     pub nodes: u64,
-    /// For how long faults strike.
+    /// How long to inject faults, in simulated time.
     pub storm: Duration,
-    /// Where what happened is written, line by line.
+    /// The file for the trace, one event per line.
     pub trace: Option<PathBuf>,
 }
 
-/// What came out.
+/// The result of a simulation.
 #[derive(Clone, Debug, Serialize)]
 pub struct Simulated {
     /// See [`SimulationPlan::seed`].
     pub seed: u64,
-    /// Things that happened: what clients asked and heard, what nodes applied, who led, what struck.
+    /// The number of trace events: client operations, applied entries, leaders and faults.
     pub events: u64,
-    /// The hash of all of them, in their order.
+    /// The hash of the trace. Equal hashes mean identical runs.
     pub trace_sha256: String,
-    /// What clients were told was done.
+    /// The number of `ok` operations.
     pub done: u64,
-    /// What they were told was not.
+    /// The number of `fail` operations.
     pub refused: u64,
-    /// What nobody knows of.
+    /// The number of indeterminate operations.
     pub unknown: u64,
-    /// Requests that were repeated after they had been forgotten.
+    /// The number of requests that were repeated after their id had expired.
     pub forgotten: usize,
-    /// Terms in which somebody led.
+    /// The number of leaders elected.
     pub elections: usize,
-    /// What struck, and how often.
+    /// The number of faults of each kind.
     pub faults: BTreeMap<&'static str, u64>,
-    /// What does not hold.
+    /// The violations; empty if the history is valid.
     pub violations: Vec<Violation>,
-    /// Keys for which no order was found in time.
+    /// Keys whose linearizability search was given up.
     pub undecided: Vec<String>,
 }
 
 impl Simulated {
-    /// Whether nothing is wrong.
+    /// Whether there is no violation and no undecided key.
     #[must_use]
     pub fn is_good(&self) -> bool {
         self.violations.is_empty() && self.undecided.is_empty()
@@ -87,22 +87,22 @@ impl Simulated {
 
 /// A step of simulated time.
 const TICK: Duration = Duration::from_millis(1);
-/// How long everything may take to be well again.
+/// How long the cluster may take to recover.
 const HEALING: Duration = Duration::from_secs(60);
-/// How long all machines sleep in the end: no request from before is remembered then, though lease time may have stood
-/// still for as long as nobody led.
+/// How long all machines are suspended at the end, so that all request ids expire, even though lease time stops while
+/// there is no leader.
 const SLEEP: Duration = Duration::from_millis(2 * REQUEST_WINDOW_MS);
-/// Simulated time between two looks at all nodes.
+/// The interval for checking the nodes' invariants, in simulated time.
 const LOOK: Duration = Duration::from_millis(10);
 
-/// Simulates a cluster, on this thread.
+/// Simulates a cluster on this thread.
 ///
 /// # Errors
-/// When there is no run: what it needs outside of the simulation is missing. What the run finds is no error.
+/// If the temporary directory or the trace cannot be created. Violations are not errors.
 pub fn simulate(plan: &SimulationPlan) -> Result<Simulated> {
     watch_panics(plan.seed);
     let home = tempfile::Builder::new().prefix("simulated").tempdir_in(memory())?;
-    // From here on: what the name of a directory is drawn from is not part of it.
+    // Seed only now: the directory's random name is not part of the simulation.
     fastrand::seed(plan.seed);
     let trace = Rc::new(Trace::begin(plan.trace.as_deref())?);
     let now_ns = Arc::new(AtomicU64::new(0));
@@ -142,12 +142,12 @@ struct Run {
     history: Arc<History>,
     nodes: Nodes,
     looked: Duration,
-    /// For how long all machines have slept: nothing has happened meanwhile.
+    /// The total time for which all machines were suspended.
     slept: Duration,
 }
 
 impl Run {
-    /// The whole of it. The error is that it did not go as it must.
+    /// Runs all phases. Fails if a node crashes or the cluster does not converge.
     fn through(&mut self, weather: &mut Weather, storm: Duration) -> Result<()> {
         self.until(HEALING, "found a cluster", |nodes| nodes.all_are_up())?;
         let end = self.sim.elapsed() + storm;
@@ -158,7 +158,7 @@ impl Run {
         weather.clear(&mut self.sim, &self.nodes, &self.trace);
         self.until(HEALING, "be well again", |nodes| nodes.all_are_up())?;
         self.sleep();
-        // The last thing that clients do is to repeat what they asked first.
+        // Before they stop, clients repeat their earliest requests.
         self.nodes.stop();
         self.until(HEALING, "agree", |nodes| nodes.agree())
     }
@@ -174,7 +174,7 @@ impl Run {
         let told = now + self.slept;
         let now_ns = u64::try_from(told.as_nanos()).context("the simulation is too long")?;
         self.now_ns.fetch_max(now_ns, Ordering::Relaxed);
-        // A task that panics takes its node's world with it.
+        // A panicking task takes down its node's runtime.
         let step = catch_unwind(AssertUnwindSafe(|| self.sim.step()));
         let step = step.map_err(|_| anyhow!("a node panicked"))?;
         step.map_err(|error| anyhow!("a node ended: {error}"))?;
@@ -222,7 +222,7 @@ impl Run {
 thread_local! {
     /// The seed of this thread's simulation.
     static SEED: Cell<u64> = const { Cell::new(0) };
-    /// What panicked in it: a task that does is gone, and nobody is told.
+    /// Its panics, which would otherwise end a task unnoticed.
     static PANICS: RefCell<Vec<String>> = RefCell::default();
 }
 
@@ -235,20 +235,20 @@ fn watch_panics(seed: u64) {
         let before = std::panic::take_hook();
         std::panic::set_hook(Box::new(move |panic| {
             PANICS.with_borrow_mut(|panics| panics.push(panic.to_string()));
-            // The process may not live to report it.
+            // The process may abort before it reports the seed.
             eprintln!("in the simulation of seed {}:", SEED.get());
             before(panic);
         }));
     });
 }
 
-/// Where files are kept that need not outlive this program: in memory, where there is such a place.
+/// Returns a directory for temporary files, in memory if possible.
 fn memory() -> PathBuf {
     let shared = PathBuf::from("/dev/shm");
     if shared.is_dir() { shared } else { std::env::temp_dir() }
 }
 
-/// A hash of a hash and a line.
+/// Extends a hash chain with a line.
 fn link(before: Digest, line: &str) -> Digest {
     Digest::of(&[before.as_bytes(), line.as_bytes()])
 }

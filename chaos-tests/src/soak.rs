@@ -1,5 +1,4 @@
-//! Runs that are summed: a soak is made in segments, each a run of its own with a cluster of its own, and goes on
-//! where it was left.
+//! Soak tests: a resumable series of runs, each with its own cluster, whose results are added up.
 
 use std::{fmt, io, path::Path};
 
@@ -7,10 +6,10 @@ use serde::{Deserialize, Serialize};
 
 use crate::summary::Summary;
 
-/// The file in which a soak is kept.
+/// The file with a soak test's results.
 const FILE: &str = "soak.json";
 
-/// What one run came to.
+/// The result of one run.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 struct Segment {
     seed: u64,
@@ -31,17 +30,17 @@ struct Segment {
     elections: u64,
 }
 
-/// What the runs of a soak came to so far.
+/// The results of a soak test so far.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Soak {
     segments: Vec<Segment>,
 }
 
 impl Soak {
-    /// The soak that is kept in a directory; a new one when there is none.
+    /// Loads the results from a directory; empty if there are none.
     ///
     /// # Errors
-    /// When it cannot be read.
+    /// If the file cannot be read.
     pub fn load(directory: &Path) -> io::Result<Soak> {
         match std::fs::read(directory.join(FILE)) {
             Ok(bytes) => Ok(serde_json::from_slice(&bytes)?),
@@ -50,10 +49,10 @@ impl Soak {
         }
     }
 
-    /// Adds a run, and keeps the soak.
+    /// Adds a run and saves the results.
     ///
     /// # Errors
-    /// When it cannot be written.
+    /// If the file cannot be written.
     pub fn add(&mut self, summary: &Summary, directory: &Path) -> io::Result<()> {
         let (faults, outside) = (summary.in_faults, summary.outside);
         self.segments.push(Segment {
@@ -75,13 +74,13 @@ impl Soak {
             elections: summary.elections,
         });
         std::fs::create_dir_all(directory)?;
-        // In one step: what was there is not lost when this ends in the middle.
+        // Replace the file atomically, so that an interruption loses no earlier results.
         let new = directory.join(format!("{FILE}.new"));
         std::fs::write(&new, serde_json::to_vec_pretty(self)?)?;
         std::fs::rename(new, directory.join(FILE))
     }
 
-    /// How long faults were struck in all runs, seconds.
+    /// Returns the total time under faults, seconds.
     #[must_use]
     pub fn storm_s(&self) -> u64 {
         self.segments.iter().map(|segment| segment.storm_s).sum()

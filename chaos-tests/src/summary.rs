@@ -1,4 +1,4 @@
-//! What a run comes to.
+//! The summary of a run.
 
 use std::{collections::BTreeMap, fmt};
 
@@ -14,14 +14,14 @@ use crate::{
     workload::{backups, lists, lives, locks, queue, registers, watches},
 };
 
-/// How operations ended.
+/// Numbers of operations by their completion.
 #[derive(Clone, Copy, Debug, Default, Serialize)]
 pub struct Counts {
-    /// They were done.
+    /// Operations that took effect.
     pub ok: usize,
-    /// They were refused.
+    /// Operations that definitely failed.
     pub fail: usize,
-    /// Nobody knows.
+    /// Indeterminate operations.
     pub unknown: usize,
 }
 
@@ -39,71 +39,70 @@ impl Counts {
     }
 }
 
-/// How often a kind of fault was struck.
+/// Statistics for one kind of fault.
 #[derive(Clone, Debug, Default, Serialize)]
 pub struct Struck {
-    /// In all.
+    /// How often it was injected.
     pub times: usize,
-    /// With proof that it happened.
+    /// How often there was evidence that it took effect.
     pub proven: usize,
-    /// At the leader too, of the proven ones.
+    /// How many of the proven ones affected the leader.
     pub leader: usize,
-    /// One of the proofs.
+    /// An example of the evidence.
     pub proof: String,
-    /// From when it was struck until the first change that was asked for after was acknowledged, milliseconds:
-    /// half of the times, and the longest.
+    /// The median recovery time, ms: from the injection until a write invoked after it is acknowledged.
     pub recovery_p50_ms: u64,
-    /// The longest.
+    /// The longest recovery time, ms.
     pub recovery_max_ms: u64,
 }
 
-/// What a run comes to.
+/// The results and statistics of a run.
 #[derive(Clone, Debug, Serialize)]
 pub struct Summary {
-    /// Repeats its choices.
+    /// The seed, for a replay.
     pub seed: u64,
-    /// How many nodes.
+    /// The number of nodes.
     pub nodes: usize,
-    /// How long faults were struck, seconds.
+    /// The time under faults, seconds.
     pub storm_s: u64,
-    /// What does not hold. There may be nothing.
+    /// The violations; empty if the history is valid.
     pub violations: Vec<Violation>,
-    /// After how many seconds of faults it was noticed that something does not hold.
+    /// The seconds from the start of the faults until a violation was detected.
     pub noticed_s: Option<u64>,
-    /// Keys of registers for which the search for an order was given up.
+    /// Registers whose linearizability search was given up.
     pub undecided: Vec<String>,
-    /// How much was looked at.
+    /// How much was checked.
     #[serde(flatten)]
     pub compared: Compared,
-    /// Operations while a fault was there.
+    /// Operations during faults.
     pub in_faults: Counts,
     /// Operations at other times.
     pub outside: Counts,
-    /// By kind.
+    /// Statistics by kind of fault.
     pub faults: BTreeMap<&'static str, Struck>,
-    /// Operations that were done while a fault was there: by workload, and then by kind.
+    /// Successful operations during faults, by workload and then by kind of fault.
     pub coverage: BTreeMap<&'static str, BTreeMap<&'static str, usize>>,
-    /// Seconds of the storm in which something that is linearizable was done, percent.
+    /// The percentage of seconds under faults in which a linearizable register operation succeeded.
     pub availability_percent: f64,
-    /// From a strike until the first change that was asked for after was acknowledged, milliseconds.
+    /// The median recovery time, ms: from an injection until a write invoked after it is acknowledged.
     pub recovery_p50_ms: u64,
-    /// 99 of 100.
+    /// The 99th percentile of the recovery time, ms.
     pub recovery_p99_ms: u64,
-    /// The longest.
+    /// The longest recovery time, ms.
     pub recovery_max_ms: u64,
-    /// How often another leader was chosen.
+    /// How far the Raft term advanced.
     pub elections: u64,
-    /// Who led.
+    /// The leaders over time.
     pub reigns: Vec<Reign>,
-    /// Every fault.
+    /// Every injected fault.
     pub strikes: Vec<Strike>,
-    /// Why the run proves nothing, if so: then it is to be repeated, and not believed.
+    /// The reasons why the run is inconclusive and must be repeated, if any.
     pub invalid: Vec<String>,
 }
 
-/// In how many of its operations nobody may know what became of them, percent.
+/// The highest share of indeterminate operations in a conclusive run.
 const UNKNOWN_PERCENT_MAX: usize = 10;
-/// So many operations at least must be done while faults are there, for each second.
+/// The lowest rate of successful operations during faults in a conclusive run.
 const OK_PER_SECOND_MIN: u64 = 2;
 
 /// The workloads.
@@ -214,7 +213,7 @@ impl Summary {
         summary
     }
 
-    /// Why the run proves nothing, if so.
+    /// Returns the reasons why the run is inconclusive.
     fn doubts(&self) -> Vec<String> {
         let mut doubts = Vec::new();
         for kind in &KINDS {
@@ -226,7 +225,7 @@ impl Summary {
             }
         }
         doubts.extend(self.compared.lacking().map(|what| format!("no {what} were compared")));
-        // In so long a run half of the requests that are kept are old enough.
+        // In a run this long, half of the kept requests are old enough to have expired.
         if self.storm_s > 2 * REQUEST_WINDOW_MS / 1_000 && self.compared.forgotten == 0 {
             doubts.push("no request was repeated after it was forgotten".to_owned());
         }
@@ -241,7 +240,7 @@ impl Summary {
         doubts
     }
 
-    /// Whether nothing is wrong, and that means something.
+    /// Whether the run is conclusive and has no violation.
     #[must_use]
     pub fn is_good(&self) -> bool {
         self.violations.is_empty() && self.undecided.is_empty() && self.invalid.is_empty()
@@ -250,7 +249,7 @@ impl Summary {
 
 const SECOND_NS: u64 = 1_000_000_000;
 
-/// What so many percent of sorted times do not exceed; 0 of none.
+/// Returns a percentile of sorted values; 0 if there are none.
 fn part(sorted: &[u64], percent: usize) -> u64 {
     let at = (sorted.len() * percent).div_ceil(100).saturating_sub(1);
     sorted.get(at).copied().unwrap_or_default()

@@ -1,4 +1,4 @@
-//! All who use a cluster while it is struck.
+//! Starts and stops all workloads of a run.
 
 use std::{path::Path, sync::Arc, time::Duration};
 
@@ -14,35 +14,35 @@ use crate::{
     },
 };
 
-/// Clients that use registers, that use locks, and that lead VMs through their lives.
+/// The numbers of clients for registers, locks and the lifecycles of simulated VMs.
 const CLIENTS: u64 = 24;
 const HOLDERS: u64 = 10;
 const LEADERS: u64 = 10;
-/// The same, of real guests.
+/// Clients for the lifecycles of real VMs.
 const REAL_LEADERS: u64 = 5;
 /// Clients that read lists and append to them.
 const APPENDERS: u64 = 4;
-/// Clients that have drivers asked.
+/// Clients that probe hosts.
 const ASKERS: u64 = 2;
-/// How long clients may wait for the answers to what they asked last.
+/// How long clients may wait for their last responses.
 const LAST_ANSWERS: Duration = Duration::from_secs(20);
 
-/// They, and what they use.
+/// The running workloads.
 pub(crate) struct Users {
     pub load: Load,
     pub registers: Arc<Registers>,
     pub lives: Arc<Lives>,
     pub backups: Arc<Backups>,
-    /// Nobody, once they were asked what they have seen.
+    /// `None` after the final checks have stopped them.
     pub watchers: Option<Watchers>,
     busy: Vec<JoinSet<()>>,
 }
 
 impl Users {
-    /// They begin. What each does is drawn from the seed; backups go to the directory.
+    /// Starts all workloads with this seed. Backups are written to `directory`.
     ///
     /// # Errors
-    /// When what they use cannot be made.
+    /// If the registers or the first list cannot be set up.
     pub(crate) async fn begin(
         cluster: &Cluster,
         history: Arc<History>,
@@ -68,11 +68,11 @@ impl Users {
         Ok(Users { load, registers, lives, backups, watchers, busy })
     }
 
-    /// They ask for nothing more; watchers go on.
+    /// Stops all clients except the watchers.
     pub(crate) async fn rest(&mut self) {
         self.load.stop();
         for mut users in self.busy.drain(..) {
-            // What is still asked then is never answered: nobody knows what became of it.
+            // Operations that are still pending after the timeout become indeterminate.
             let all = async { while users.join_next().await.is_some() {} };
             let _ = tokio::time::timeout(LAST_ANSWERS, all).await;
             users.shutdown().await;

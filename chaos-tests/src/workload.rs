@@ -1,4 +1,4 @@
-//! What clients do to a cluster while it is struck, and note in the history.
+//! The workloads: clients that use a cluster during faults, and record their operations in the history.
 
 pub(crate) mod backups;
 pub(crate) mod lists;
@@ -24,12 +24,12 @@ use lab::Cluster;
 
 use crate::history::History;
 
-/// What real guests boot from.
+/// The image for real guests.
 pub(crate) const GUEST: &str = "idle";
-/// The label that tells hosts apart.
+/// The host label for the kind of host.
 const KIND: &str = "kind";
 
-/// What hosts are.
+/// The kind of a host.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum HostKind {
     /// Simulated: `h1`, `h2` ….
@@ -46,13 +46,13 @@ impl HostKind {
         }
     }
 
-    /// A VM is to be on one of these.
+    /// Returns placement rules that allow only this kind of host.
     pub(crate) fn only(self) -> v1::PlacementRules {
         let host_labels = [(KIND.to_owned(), self.name().to_owned())].into();
         v1::PlacementRules { host_labels, ..Default::default() }
     }
 
-    /// Tells all hosts of a cluster apart, once each is known.
+    /// Labels each host with its kind, waiting until it has registered.
     pub(crate) async fn label(cluster: &Cluster, nodes: usize) -> Result<()> {
         let begun = Instant::now();
         for (letter, kind) in [('h', HostKind::Simulated), ('r', HostKind::Real)] {
@@ -69,20 +69,20 @@ impl HostKind {
     }
 }
 
-/// Longest time that a client of one node waits for an answer.
+/// The deadline for a client of a single node.
 const ONE_NODE: Duration = Duration::from_secs(3);
-/// The same for one that goes on to the next node.
+/// The deadline for a client that fails over to other nodes.
 const ANY_NODE: Duration = Duration::from_secs(15);
-/// For what must be done.
+/// The deadline for requests that must succeed.
 const PATIENT: Duration = Duration::from_secs(30);
 
-/// What workloads work on.
+/// The clients and the history that workloads share.
 #[derive(Clone)]
 pub(crate) struct Load {
     pub history: Arc<History>,
     nodes: Arc<Vec<Client>>,
     roaming: Arc<Vec<Client>>,
-    /// Streams on which many make changes, each with who opened it.
+    /// Shared change streams, each with its client.
     streams: Arc<Vec<(Client, Changes)>>,
     pub patient: Client,
     stopped: Arc<AtomicBool>,
@@ -112,7 +112,7 @@ impl Load {
         })
     }
 
-    /// A client of one node alone.
+    /// Returns a client that uses only this node.
     pub(crate) fn node(&self, node: usize) -> &Client {
         &self.nodes[node]
     }
@@ -121,18 +121,17 @@ impl Load {
         self.nodes.len()
     }
 
-    /// A client to ask with, of one node or of all.
+    /// Picks a client for a read: of one node or of all.
     pub(crate) fn to_read(&self, random: &mut fastrand::Rng) -> &Client {
         self.any(random, 30)
     }
 
-    /// A client to change something with. Most know all nodes: of what only one node was asked, and did not
-    /// answer, nobody knows what became.
+    /// Picks a client for a write. Most use all nodes, since a write to a single unreachable node is indeterminate.
     pub(crate) fn to_change(&self, random: &mut fastrand::Rng) -> &Client {
         self.any(random, 8)
     }
 
-    /// A way to change a VM: half of them go over a stream that others use too.
+    /// Picks a way to update a VM. Half of the updates use a shared stream.
     pub(crate) fn way(&self, random: &mut fastrand::Rng) -> Way<'_> {
         if random.bool() {
             return Way::Call(self.to_change(random));
@@ -156,12 +155,12 @@ impl Load {
     }
 }
 
-/// How a change gets to the cluster.
+/// How an update is sent.
 #[derive(Clone, Copy)]
 pub(crate) enum Way<'a> {
-    /// By a call of its own.
+    /// As a unary call.
     Call(&'a Client),
-    /// With others over a stream of a client's.
+    /// On a shared change stream.
     Stream(&'a Client, &'a Changes),
 }
 
@@ -173,7 +172,7 @@ impl<'a> Way<'a> {
     }
 }
 
-/// A moment of thought.
+/// Sleeps for a random think time.
 pub(crate) async fn think(random: &mut fastrand::Rng, ms: std::ops::Range<u64>) {
     tokio::time::sleep(Duration::from_millis(random.u64(ms))).await;
 }

@@ -1,5 +1,5 @@
-//! Backups: each has all that was acknowledged before it was asked for, and what begins again from one is what was
-//! there at its revision.
+//! Checks backups: each contains every write acknowledged before it was requested, and a restore gives the state at its
+//! revision.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -26,7 +26,7 @@ pub(super) fn judge(events: &[Event], judgement: &mut Judgement) {
                 let backup = row.asked["backup"].as_str().unwrap_or_default();
                 let Some((revision, made_ns)) = revisions.get(backup) else { continue };
                 judgement.compared.restored += usize::from(matches!(end, End::Ok(..)));
-                // What was asked for afterwards is not in it.
+                // Writes invoked after the backup completed cannot be in it.
                 let mut before = changes.clone();
                 before.retain(|change| change.invoked_ns <= *made_ns);
                 judge_restored(&row.key, *revision, end, &before, judgement);
@@ -36,7 +36,7 @@ pub(super) fn judge(events: &[Event], judgement: &mut Judgement) {
     }
 }
 
-/// A backup is no older than what was acknowledged before it was asked for.
+/// Checks that a backup contains every write acknowledged before it was requested.
 fn judge_age(backup: &Operation, revision: u64, changes: &[Operation], judgement: &mut Judgement) {
     let before = changes.iter().filter_map(|change| match &change.end {
         End::Ok(at_ns, done) if *at_ns < backup.invoked_ns => Some(number(done, "etag")),
@@ -70,9 +70,9 @@ fn judge_restored(
     let what = match (due, end) {
         (Some((etag, value)), End::Ok(_, found)) => {
             let (found_etag, found_value) = (number(found, "etag"), number(found, "value"));
-            // The cluster that began again may have noted something else of the VM.
+            // The restored cluster may have changed another field of the VM, and so its etag.
             let same = found_value == *value && (found_etag == *etag || found_etag > revision);
-            // What nobody knows the end of may have come between.
+            // An indeterminate write may have taken effect in between.
             let later = found_etag > *etag && maybe.contains(&found_value);
             if same || later {
                 return;
@@ -80,7 +80,7 @@ fn judge_restored(
             format!("{found_value} of {found_etag} was restored, and {value} of {etag} was there")
         }
         (Some((etag, _)), End::Fail(_, why)) => format!("it was made at {etag}, and then: {why}"),
-        // A creation may have been in the log long before it was acknowledged.
+        // Only a key without any write is wrong: a creation may commit long before it is acknowledged.
         (None, End::Ok(_, found)) if changes.iter().all(|change| change.key != key) => {
             format!("it is of {}, and the backup of {revision}", number(found, "etag"))
         }

@@ -1,6 +1,5 @@
-//! Instances, by what the hosts have written down: no VM is executed twice at one time, or without anybody having
-//! said so; no call is carried out under a fence that is lower than one seen; and in the end there runs what is
-//! said to run.
+//! Checks the hosts' execution records: no VM runs twice at a time or without a request; no host acts under a lower
+//! fence than it has seen; and at the end, exactly the VMs reported as running do run.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -16,18 +15,17 @@ use crate::{
 
 pub(crate) const MODEL: &str = "body";
 
-/// What one host has written down of a VM.
+/// One host's records of one VM.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct Instance {
-    /// The host.
     host: String,
     executions: Vec<Execution>,
-    /// Nothing of a real guest: under which fences it was executed nobody has written down.
+    /// The fences of the calls, in order. `None` for a real guest, whose fences are not recorded.
     fences: Option<Vec<u64>>,
 }
 
 impl Instance {
-    /// The VM, and what is told of it.
+    /// Splits a record into the VM's id and the rest.
     pub(crate) fn of(told: Told) -> (String, Instance) {
         let Told { host, vm, executions, fences } = told;
         (vm, Instance { host, executions, fences })
@@ -44,7 +42,7 @@ pub(super) fn judge(events: &[Event], judgement: &mut Judgement) {
         }
     }
     if instances.is_empty() {
-        // No host has been asked.
+        // The history has no host records.
         return;
     }
     let executing = judge_instances(&instances, judgement);
@@ -59,7 +57,7 @@ pub(super) fn judge(events: &[Event], judgement: &mut Judgement) {
     }
 }
 
-/// In the end one host executes a VM that runs, and none one that does not.
+/// Checks that at the end a running VM runs on exactly one host, and any other VM on none.
 fn judge_end(
     name: &str,
     found: &Value,
@@ -76,7 +74,7 @@ fn judge_end(
     }
 }
 
-/// Judges what hosts have written down; the answer is how many execute each VM now.
+/// Checks the hosts' records. Returns on how many hosts each VM still runs.
 pub(crate) fn judge_instances<'a>(
     instances: &'a [(String, Instance)],
     judgement: &mut Judgement,
@@ -124,14 +122,14 @@ fn judge_instance(vm: &str, instance: &Instance, judgement: &mut Judgement) {
     }
 }
 
-/// Executions come in the order in which they began.
+/// Checks that no two executions overlap. `all` is sorted by start time.
 fn judge_overlaps(vm: &str, all: &[(&Execution, &str)], judgement: &mut Judgement) {
     let mut told: BTreeSet<(&str, &str)> = BTreeSet::new();
     for (at, (one, host)) in all.iter().enumerate() {
         let end = one.ended_ns.unwrap_or(u64::MAX);
         let later = all.iter().skip(at + 1).take_while(|(other, _)| other.begun_ns < end);
         for (other, there) in later {
-            // What ends at once was never there.
+            // An execution of zero length overlaps nothing.
             let overlap_ns = end.min(other.ended_ns.unwrap_or(u64::MAX)) - other.begun_ns;
             if overlap_ns > 0 && told.insert((*host, *there)) {
                 let what = format!(
@@ -144,7 +142,7 @@ fn judge_overlaps(vm: &str, all: &[(&Execution, &str)], judgement: &mut Judgemen
     }
 }
 
-/// Where it is executed next, that is under a later fence than where it was.
+/// Checks that a VM's fence does not decrease when it moves to another host.
 fn judge_order(vm: &str, all: &[(&Execution, &str)], judgement: &mut Judgement) {
     for pair in all.windows(2) {
         let [(before, from), (after, to)] = pair else { continue };

@@ -1,26 +1,26 @@
-//! Whether what was seen of one object is what a single one, used by one at a time, could have shown: some
-//! order of the operations, each between its call and its answer, in which every answer is right. The search
-//! is that of Wing and Gong, with what Lowe added: what was tried is remembered.
+//! A linearizability checker. It searches for an order of the operations on one object in which each takes effect
+//! between its invocation and its completion, and every result is correct. The algorithm is Wing and Gong's, with
+//! Lowe's memoization.
 
 use std::{collections::HashSet, hash::Hash};
 
-/// An object.
+/// The sequential specification of an object.
 pub(crate) trait Model {
-    /// What it holds.
+    /// The object's state.
     type State: Clone + Eq + Hash;
-    /// What is done to it, with the answer if one is known.
+    /// An operation, with its result if that is known.
     type Step;
 
-    /// What it holds afterwards; none when it cannot have answered so. A step whose answer is not known is
-    /// possible in every state.
+    /// Returns the next state; `None` if the result is impossible in this state. An indeterminate operation is possible
+    /// in every state.
     fn apply(state: &Self::State, step: &Self::Step) -> Option<Self::State>;
 }
 
-/// Something that was done.
+/// An operation with the times of its invocation and completion.
 #[derive(Clone, Debug)]
 pub(crate) struct Entry<S> {
     pub invoked_ns: u64,
-    /// None when the answer never came: then it is done at any time after, or never.
+    /// `None` if it is indeterminate: it may take effect at any later time, or never.
     pub returned_ns: Option<u64>,
     pub step: S,
 }
@@ -28,23 +28,23 @@ pub(crate) struct Entry<S> {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Linear {
     Yes,
-    /// In no order. The entry that no order gets past, when it was tried longest.
+    /// Not linearizable. Has the index of the entry at which the longest attempt failed.
     No(usize),
-    /// The search was given up.
+    /// The search reached its limit of states.
     Undecided,
 }
 
-/// A call or an answer, in a list from which entries are taken and put back.
+/// An invocation or completion in a doubly linked list, from which the search removes and restores entries.
 #[derive(Clone, Copy)]
 struct Node {
     entry: usize,
-    /// Where the answer is, of a call.
+    /// For an invocation, the index of its completion.
     answer: Option<usize>,
     before: usize,
     after: usize,
 }
 
-/// Searches for an order, over so many states at most.
+/// Searches for a linearization, visiting at most `states_max` states.
 pub(crate) fn linearize<M: Model>(
     start: M::State,
     entries: &[Entry<M::Step>],
@@ -78,7 +78,7 @@ pub(crate) fn linearize<M: Model>(
             }
             continue;
         }
-        // It was answered here, and is not done: what was done last must come later.
+        // This operation completed without being linearized, so backtrack.
         if taken.len() >= furthest {
             (furthest, stuck) = (taken.len(), entry);
         }
@@ -87,7 +87,7 @@ pub(crate) fn linearize<M: Model>(
         let Node { entry, answer, .. } = nodes[last];
         done[entry / 64] &= !(1 << (entry % 64));
         known += usize::from(entries[entry].returned_ns.is_some());
-        // In the reverse of the order in which they were taken.
+        // Restore in the reverse order of removal.
         put(&mut nodes, answer.unwrap_or(last));
         put(&mut nodes, last);
         at = nodes[last].after;
@@ -95,11 +95,12 @@ pub(crate) fn linearize<M: Model>(
     Linear::Yes
 }
 
-/// Calls and answers by their time, behind a head. What was not answered is answered at the end.
+/// Builds the list of invocations and completions in time order, after a head node. Indeterminate operations complete
+/// last.
 fn list<S>(entries: &[Entry<S>]) -> Vec<Node> {
     let mut order = Vec::new();
     for (entry, Entry { invoked_ns, returned_ns, .. }) in entries.iter().enumerate() {
-        // What begins as something ends is beside it.
+        // Invocations sort before completions at the same time, so the two count as concurrent.
         order.push((*invoked_ns, false, entry));
         order.push((returned_ns.unwrap_or(u64::MAX), true, entry));
     }
@@ -115,7 +116,7 @@ fn list<S>(entries: &[Entry<S>]) -> Vec<Node> {
             calls[entry] = at;
         }
     }
-    // Its end, which is never reached: something that is known is answered before.
+    // The tail is never reached: the completion of a determinate operation comes first.
     let last = nodes.len() - 1;
     nodes.push(Node { entry: 0, answer: None, before: last, after: last + 1 });
     nodes

@@ -1,4 +1,5 @@
-//! Lists: all reads of one see beginnings of the same list, nothing that was appended goes, and nothing comes twice.
+//! Checks list-append histories: every read is a prefix of one list, no appended element is lost, and none is
+//! duplicated.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -18,7 +19,7 @@ pub(super) fn judge(events: &[Event], judgement: &mut Judgement) {
     }
 }
 
-/// A read: when it was asked for, when it was answered, and what was there.
+/// A successful read.
 struct Read {
     invoked_ns: u64,
     answered_ns: u64,
@@ -63,7 +64,7 @@ fn judge_list(name: &str, rows: &[Operation], judgement: &mut Judgement) {
             End::Ok(..) | End::Fail(..) | End::Unknown => {}
         }
         judgement.compared.appended += usize::from(matches!(row.end, End::Ok(..)));
-        // Once seen, it stays.
+        // Every later read must have an element that one read has seen.
         let seen = reads.iter().filter(|read| read.elements.contains(&element));
         let first = seen.map(|read| read.answered_ns).min();
         if first.is_some_and(|first| missed(first).is_some()) {

@@ -1,5 +1,5 @@
-//! Lives of VMs: what was acknowledged was done, once, and to one VM; what becomes of each in the end is what
-//! was asked of it last.
+//! Checks VM lifecycles: each acknowledged request took effect once and on one VM, and each VM's final state matches
+//! the last request.
 
 use std::collections::BTreeMap;
 
@@ -9,15 +9,15 @@ use crate::{
     workload::lives::MODEL,
 };
 
-/// What a VM must be, as far as its client knows.
+/// A VM's expected state, as far as its client knows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Must {
     Be {
-        /// Nothing, when nobody knows.
+        /// `None` after an indeterminate start or stop.
         running: Option<bool>,
     },
     NotBe,
-    /// It may be, or not.
+    /// It may or may not exist.
     Either,
 }
 
@@ -70,7 +70,7 @@ fn judge_life(name: &str, life: &[Operation], judgement: &mut Judgement) {
                 judgement.complain(MODEL, name, what);
                 must
             }
-            // What was refused was not done.
+            // A failed request changes nothing.
             _ => must,
         };
     }
@@ -79,7 +79,7 @@ fn judge_life(name: &str, life: &[Operation], judgement: &mut Judgement) {
 fn fits(must: Must, phase: Option<&str>) -> bool {
     match (must, phase) {
         (Must::Be { running: None }, Some(_)) | (Must::NotBe, None) | (Must::Either, _) => true,
-        // One that crashed often has yet to wait.
+        // A guest that crashed often may still be in its restart backoff.
         (Must::Be { running: Some(true) }, Some(phase)) => {
             matches!(phase, "running" | "restarting")
         }

@@ -1,5 +1,5 @@
-//! Locks: a fence is granted once and grows, and within the time of a grant nobody else holds the lock, nor
-//! has come with a later fence to what it protects. Nobody is refused for a holder that has lost the lock before.
+//! Checks locks: fences are unique and increase; during a grant, no other client holds the lock or writes with a later
+//! fence; and no refusal names a holder that had already lost the lock.
 
 use std::{cmp::Reverse, collections::BTreeMap};
 
@@ -9,16 +9,16 @@ use crate::{
     workload::locks::{FENCED, MODEL, held_by},
 };
 
-/// A grant, with the time in which nobody else may have held the lock, whatever the clocks of the cluster do:
-/// from the answer on, and from the last question on for as long as it is to last.
+/// A grant, with the interval in which it must be exclusive whatever the cluster's clocks do: from its acknowledgement
+/// until one TTL after its last successful acquire or renew was invoked.
 struct Grant {
     fence: u64,
-    /// Names this one grant alone; empty where nobody has noted it.
+    /// Unique to this grant; empty if the history has none.
     owner: String,
     invoked_ns: u64,
     held_ns: u64,
     until_ns: u64,
-    /// When its holder had heard that it holds the lock no more; never, as far as is known.
+    /// When the holder learned that it had lost the lock; `u64::MAX` if it never did.
     lost_ns: u64,
 }
 
@@ -60,7 +60,7 @@ fn grants(operations: &[Operation]) -> Vec<Grant> {
                 let Some(grant) = of else { continue };
                 grant.lost_ns = grant.lost_ns.min(lost_ns(row));
                 if row.f == "release" {
-                    // From when it was asked for it may be free.
+                    // The lock may be free as soon as the release is invoked.
                     grant.until_ns = grant.until_ns.min(row.invoked_ns);
                 } else if matches!(end, End::Ok(..)) {
                     grant.until_ns = grant.until_ns.max(until_ns);
@@ -72,7 +72,7 @@ fn grants(operations: &[Operation]) -> Vec<Grant> {
     grants
 }
 
-/// When the answer to a renewal or a release said that the lock is not held under its fence any more.
+/// Returns when a renewal or release showed that the grant had ended; `u64::MAX` if it did not.
 fn lost_ns(row: &Operation) -> u64 {
     match &row.end {
         End::Ok(at, _) if row.f == "release" => *at,
@@ -87,7 +87,7 @@ fn judge_fences(lock: &str, grants: &[Grant], judgement: &mut Judgement) {
         if grants[..at].iter().any(|other| other.fence == *fence) {
             judgement.complain(MODEL, lock, format!("the fence {fence} was granted twice"));
         }
-        // Of those that were there before this one was asked for.
+        // Compare with the grants that were acknowledged before this one was invoked.
         let before = grants[..at].iter().filter(|other| other.held_ns < *invoked_ns);
         let highest = before.map(|other| other.fence).max().unwrap_or_default();
         if *fence < highest {
@@ -110,7 +110,7 @@ fn judge_holding(lock: &str, grants: &[Grant], judgement: &mut Judgement) {
     }
 }
 
-/// Within its time nobody with a later fence has come to what a holder protects.
+/// Checks that the protected resource never refuses a holder during its grant.
 fn judge_writes(lock: &str, rows: &[Operation], grants: &[Grant], judgement: &mut Judgement) {
     for row in rows.iter().filter(|row| row.f == "write") {
         let (fence, End::Fail(at, why)) = (number(&row.asked, "fence"), &row.end) else { continue };
@@ -123,9 +123,9 @@ fn judge_writes(lock: &str, rows: &[Operation], grants: &[Grant], judgement: &mu
     }
 }
 
-/// Who is refused is told who holds the lock. That is wrong for certain if that one had lost it before the other asked:
-/// it had given it back, or had been told so, or somebody with a later fence had it. That its time is over says nothing:
-/// it is lease time, which stands still while nobody leads.
+/// Checks the holder that each refusal names. It is certainly wrong if, before the refused request was invoked, that
+/// holder had released the lock or been fenced, or a later fence had been granted. An elapsed TTL proves nothing: it
+/// counts in lease time, which stops while there is no leader.
 fn judge_refusals(lock: &str, rows: &[Operation], grants: &[Grant], judgement: &mut Judgement) {
     let mut latest_first: Vec<&Grant> = grants.iter().collect();
     latest_first.sort_unstable_by_key(|grant| Reverse(grant.fence));
@@ -136,7 +136,7 @@ fn judge_refusals(lock: &str, rows: &[Operation], grants: &[Grant], judgement: &
     }
     for row in rows.iter().filter(|row| row.f == "acquire") {
         let End::Fail(_, why) = &row.end else { continue };
-        // Of one that never heard of its grant nobody knows when it ended.
+        // If a grant was never acknowledged, its end is unknown.
         let holder = held_by(why).and_then(|owner| holders.get(owner));
         let Some((fence, lost_ns)) = holder else { continue };
         judgement.compared.refusals += 1;

@@ -1,4 +1,4 @@
-//! Operations: what was acknowledged is there, once, and has ended; and so has every other one.
+//! Checks operations: each acknowledged one exists exactly once, and all have ended.
 
 use std::collections::BTreeMap;
 
@@ -19,12 +19,12 @@ pub(super) fn judge(events: &[Event], judgement: &mut Judgement) {
         })
         .collect();
     if found.is_empty() {
-        // Nobody has looked.
+        // The history has no final read.
         return;
     }
     for (id, operation) in &found {
         judgement.compared.operations += 1;
-        // What is stuck has used up what it may bear, and waits for a person.
+        // A stuck operation has used up its retries and waits for an admin.
         if operation["done"] != true && operation["status"] != "stuck" {
             let [kind, status, message] = ["kind", "status", "message"]
                 .map(|field| operation[field].as_str().unwrap_or_default());
@@ -42,7 +42,7 @@ pub(super) fn judge(events: &[Event], judgement: &mut Judgement) {
             judgement.complain(MODEL, &row.key, format!("{id} was acknowledged and is not there"));
         }
     }
-    // Of what nobody knows, each may be there once.
+    // Each indeterminate request may have created one operation.
     let unknown = asked().filter(|row| row.end == End::Unknown).count();
     let is_whole = |it: &&&serde_json::Value| it["kind"] == "probe" && it["is_part"] == false;
     let there = found.values().filter(is_whole).count();

@@ -1,5 +1,5 @@
-//! Registers: each is one object, whichever node is asked; weaker reads keep their own promise, and lists are as new
-//! as reads. What was written was written once, however often it was asked for.
+//! Checks registers: each is linearizable across all nodes, weaker reads keep their own guarantees, and lists are as
+//! fresh as reads. Each write takes effect once, however often it is retried.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -16,19 +16,19 @@ use crate::{
     workload::registers::{MODEL, NOT_THAT_ONE},
 };
 
-/// States of a search: some hundred MiB.
+/// The search's limit of states: a few hundred MiB.
 const STATES_MAX: usize = 2_000_000;
 
-/// What is done to a register. Every value is written once, so one read names the write.
+/// An operation on a register. Values are unique, so a read identifies its write.
 #[derive(Clone, Copy, Debug)]
 enum Step {
     Read(u64),
     Write(u64),
-    /// It held the first and holds the second.
+    /// A successful compare-and-swap from the first value to the second.
     Swap(u64, u64),
-    /// It did not hold this.
+    /// A failed compare-and-swap: the register did not hold this value.
     Mismatch(u64),
-    /// Nobody knows whether it was swapped.
+    /// An indeterminate compare-and-swap.
     MaybeSwap(u64, u64),
 }
 
@@ -69,8 +69,7 @@ pub(super) fn judge(events: &[Event], judgement: &mut Judgement) {
     }
 }
 
-/// What a list tells of each register that was in use when it was asked for, as if that one had been asked for alone:
-/// null of one that is not in it.
+/// Splits a list into one read for each register that was in use at its invocation. A missing register reads as null.
 fn listed(list: &Operation) -> Vec<Operation> {
     let End::Ok(at, told) = &list.end else { return Vec::new() };
     let names = list.asked["registers"].as_array().into_iter().flatten();
@@ -99,7 +98,7 @@ fn judge_order(key: &str, operations: &[Operation], judgement: &mut Judgement) {
     }
 }
 
-/// A step of the register, of what is one and may have been done.
+/// Converts an operation for the search; `None` if it is not a linearizable operation that may have taken effect.
 fn entry(operation: &Operation) -> Option<Entry<Step>> {
     let asked = |field: &str| number(&operation.asked, field);
     let (f, end) = (operation.f.as_str(), &operation.end);
@@ -118,8 +117,7 @@ fn entry(operation: &Operation) -> Option<Entry<Step>> {
     Some(Entry { invoked_ns: operation.invoked_ns, returned_ns, step })
 }
 
-/// What a read that may be old must still show, and what a list must: a value that somebody had begun to write, and no
-/// older revision than the least.
+/// Checks weak reads and lists: the write of the value had been invoked, and the revision is recent enough.
 fn judge_weak_reads(key: &str, operations: &[Operation], judgement: &mut Judgement) {
     for read in operations {
         let End::Ok(returned_ns, seen) = &read.end else { continue };
@@ -148,8 +146,8 @@ fn is_change(row: &Operation) -> bool {
     matches!(row.f.as_str(), "write" | "swap")
 }
 
-/// The oldest revision that a read may show: the one that was asked for, what was acknowledged before its age, or, in a
-/// list, the newest that anybody had been told of. None of what is no such read.
+/// Returns the oldest revision that a weak read may return: the requested one, the newest acknowledged before its
+/// maximum age or, for a list, the newest that any client had seen. `None` for other operations.
 fn least(read: &Operation, operations: &[Operation]) -> Option<u64> {
     let age_ns = number(&read.asked, "age_ms") * 1_000_000;
     let before_ns = read.invoked_ns.saturating_sub(age_ns);
@@ -170,9 +168,8 @@ fn least(read: &Operation, operations: &[Operation]) -> Option<u64> {
     }
 }
 
-/// Each value is written once, and nothing but a change moves the etag of a VM that never starts. So a value that is
-/// told with two etags was written twice, though nothing else came between. What a register begins with is left out:
-/// its VM is still being made.
+/// Checks that each value has one etag. Values are unique, and only writes change the etag of a VM that never starts,
+/// so two etags mean a duplicate write. The initial value is skipped: its VM is still being created.
 fn judge_etags(key: &str, operations: &[Operation], judgement: &mut Judgement) {
     let mut etags: BTreeMap<u64, BTreeSet<u64>> = BTreeMap::new();
     for row in operations {
@@ -192,8 +189,8 @@ fn judge_etags(key: &str, operations: &[Operation], judgement: &mut Judgement) {
     }
 }
 
-/// What was sent again under its request id was not done again: it was answered as before, or refused because it was
-/// forgotten, which may be no sooner than after the window.
+/// Checks that a repeated request id does not take effect again. It gets the first response or, only after the request
+/// window, is refused as too old.
 pub(super) fn judge_repeats(
     model: &'static str,
     key: &str,
@@ -220,9 +217,9 @@ pub(super) fn judge_repeats(
     }
 }
 
-/// Whether what was done at a revision may be forgotten at a time. The window is lease time, which never goes faster
-/// than any other: it cannot be over sooner after the request was sent, with no margin. It can be cut short by a number
-/// of requests that no run comes near to.
+/// Whether the request that wrote `etag` may have expired by `at_ns`. The window counts in lease time, which is never
+/// faster than real time, so no margin is needed. A flood of requests can shorten the window, but no run sends nearly
+/// enough.
 fn may_be_forgotten(etag: u64, at_ns: u64, operations: &[Operation]) -> bool {
     let told =
         |row: &&Operation| matches!(&row.end, End::Ok(_, told) if number(told, "etag") == etag);

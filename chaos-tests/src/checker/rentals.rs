@@ -1,5 +1,4 @@
-//! Rented machines: when nothing is under way, one is billed for each VM that is there, and no other. At no time there were
-//! two for one order.
+//! Checks rented machines: at rest, exactly one is billed for each VM and no others. No order ever had two machines.
 
 use std::collections::BTreeMap;
 
@@ -26,7 +25,7 @@ pub(super) fn judge(events: &[Event], judgement: &mut Judgement) {
     }
 }
 
-/// The names of the VMs that are there after this, by their ids.
+/// Returns the names, by id, of the VMs that exist after these operations.
 pub(crate) fn there(rows: &[Operation]) -> BTreeMap<String, String> {
     let mut there = BTreeMap::new();
     for row in rows {

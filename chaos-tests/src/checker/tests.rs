@@ -1,4 +1,4 @@
-//! Checkers on histories that were made by hand: what is right passes, and each kind of wrong is found.
+//! Tests the checkers with small literal histories: valid ones pass, and each kind of anomaly is found.
 
 use super::{Judgement, judge};
 use crate::history::{Event, Kind};
@@ -36,7 +36,7 @@ fn said(judgement: &Judgement) -> String {
     all.collect::<Vec<_>>().join("; ")
 }
 
-/// A history, and what must be said of it; nothing when it is right.
+/// Checks a history. `expected` is part of the violation's text; empty for a valid history.
 fn check(name: &str, text: &str, expected: &str) {
     let judgement = judge(&events(text));
     let said = said(&judgement);
@@ -225,7 +225,7 @@ fn registers() {
 
 #[test]
 fn lists_of_registers() {
-    // Another one is written meanwhile.
+    // A second write is concurrent with the list.
     let written = r#"1 invoke register create r0 {}
                      1 ok register create r0 {"id":"a","etag":1}
                      1 invoke register write r0 {"value":1}
@@ -441,7 +441,7 @@ fn watches() {
     check("it was told what is gone", gap, "");
 }
 
-/// Many at once on one key: the search ends, and finds the one read that is wrong.
+/// With many concurrent writes to one key, the search still ends and finds the one wrong read.
 #[test]
 fn a_long_history_is_decided() {
     let mut lines = String::new();
@@ -630,7 +630,7 @@ fn lives() {
 
 #[test]
 fn instances() {
-    // `INSTANCE host executions` of one VM, each `BEGUN-ENDED` under a fence, and how it is found in the end.
+    // Each row has two hosts' records of one VM, its final phase, and the expected violation.
     let instance = |host: usize, executions: &str, fences: &str| {
         format!(
             r#"7 invoke body record a

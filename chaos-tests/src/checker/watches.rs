@@ -1,4 +1,4 @@
-//! Watches: a watcher is never sent back in time, nothing twice, and everything that was acknowledged.
+//! Checks watches: each watcher receives every acknowledged change, once and in order.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -8,15 +8,15 @@ use crate::{
     workload::{registers, watches::MODEL},
 };
 
-/// What one watcher was sent.
+/// The events that one watcher received.
 #[derive(Default)]
 struct Sent {
-    /// Its objects, by revision.
+    /// The changed objects, by revision.
     objects: BTreeMap<u64, BTreeSet<String>>,
-    /// From which revision on it watches; that one is not sent.
+    /// The revision after which the watch began.
     since: u64,
     last: u64,
-    /// Stretches of which it was told that they are gone: after the first, up to the second.
+    /// Ranges of revisions that had been compacted: start exclusive, end inclusive.
     gaps: Vec<(u64, u64)>,
 }
 
@@ -56,7 +56,7 @@ pub(super) fn judge(events: &[Event], judgement: &mut Judgement) {
     judge_agreement(&watchers, judgement);
 }
 
-/// Every change of a register that was acknowledged has come to every watcher.
+/// Checks that every watcher received every acknowledged write to a register.
 fn judge_registers(events: &[Event], watchers: &BTreeMap<&str, Sent>, judgement: &mut Judgement) {
     let all = operations(events, registers::MODEL);
     let ids = all.iter().filter(|row| row.f == "create").filter_map(|row| match &row.end {
@@ -78,7 +78,7 @@ fn judge_registers(events: &[Event], watchers: &BTreeMap<&str, Sent>, judgement:
     }
 }
 
-/// Where two watchers were, they were sent the same.
+/// Checks that watchers received the same revisions where their ranges overlap.
 fn judge_agreement(watchers: &BTreeMap<&str, Sent>, judgement: &mut Judgement) {
     let all: BTreeSet<u64> =
         watchers.values().flat_map(|sent| sent.objects.keys().copied()).collect();

@@ -1,4 +1,4 @@
-//! The wall clock of the leader jumps, or that of every node to somewhere else; forward and back, once a second.
+//! Clock skew: the wall clock of the leader, or of every node, jumps forward or back once a second.
 
 use std::{
     sync::{
@@ -19,20 +19,20 @@ use tokio::task::JoinSet;
 
 use super::{Fault, Proof, Site};
 
-/// How far clocks are off, seconds: far more than any lease lasts.
+/// The offset in seconds: far longer than any lease.
 const OFF_S: std::ops::RangeInclusive<i64> = 30..=300;
-/// Between two jumps: most of them come while somebody leads and locks are held.
+/// The time between jumps, so that most happen while there is a leader and locks are held.
 const JUMP: Duration = Duration::from_secs(1);
-/// Between two looks at the log: who leads when the clocks are set right may not be who led when they were set wrong.
+/// The interval for polling the log. The leader may change before the fault is healed.
 const LOOK: Duration = Duration::from_millis(500);
 
 #[derive(Default)]
 pub(super) struct ClockJump {
-    /// What moves the clocks.
+    /// The tasks that move the clocks.
     jumps: JoinSet<()>,
-    /// Who look at the log, through each node.
+    /// The tasks that poll the log, one through each node.
     looks: JoinSet<()>,
-    /// How far the newest entry of the log was off at most.
+    /// The largest offset seen in a log entry's timestamp, seconds.
     most_off_s: Arc<AtomicU64>,
 }
 
@@ -64,23 +64,23 @@ impl Fault for ClockJump {
     }
 }
 
-/// Moves a clock again and again.
+/// Keeps moving a clock.
 async fn jump(clock: WallClock, mut random: fastrand::Rng) {
     loop {
         let off_s = random.i64(OFF_S);
         let off_s = if random.bool() { off_s } else { -off_s };
-        // One that cannot be moved is not off, and the log shows that.
+        // If this fails, the log shows no offset and the fault has no evidence.
         let _ = clock.set(off_s);
         tokio::time::sleep(JUMP).await;
     }
 }
 
-/// Looks at the newest entry again and again.
+/// Polls the newest log entry, and records the largest offset.
 async fn watch_offset(client: Client, most_off_s: Arc<AtomicU64>) {
     let mut before = None;
     loop {
         if let Ok((revision, off_s)) = newest(&client).await {
-            // One that was there before may be old because nobody leads.
+            // Count only new entries: an old one may just mean that there is no leader.
             if before.is_some_and(|before| revision > before) {
                 most_off_s.fetch_max(off_s, Ordering::Relaxed);
             }
@@ -90,7 +90,7 @@ async fn watch_offset(client: Client, most_off_s: Arc<AtomicU64>) {
     }
 }
 
-/// The newest entry, and how far its time is off, seconds.
+/// Returns the newest entry's revision and the offset of its timestamp, seconds.
 async fn newest(client: &Client) -> Result<(u64, u64)> {
     let request = v1::ListEventsRequest { limit: 1, ..Default::default() };
     let listed = client

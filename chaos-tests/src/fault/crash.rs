@@ -1,4 +1,4 @@
-//! All guests of a node's host crash.
+//! Crashes all guests of a node's host.
 
 use anyhow::{Context, Result};
 use async_trait::async_trait;
@@ -17,7 +17,7 @@ impl Fault for Crash {
         let Some(victim) = site.take() else { return Ok(Vec::new()) };
         self.before = site.cluster.crashed_guests(victim);
         if site.cluster.crash_guests(victim).is_err() {
-            // Its driver is just being started.
+            // Its driver is still starting.
             site.give_back(victim);
             return Ok(Vec::new());
         }

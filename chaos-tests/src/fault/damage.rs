@@ -1,5 +1,5 @@
-//! The log of a node that does not run is damaged. What cannot be mended it must notice, and not serve; half a
-//! write at the end is what a crash leaves, and it goes on.
+//! Corrupts the log of a stopped node. The node must detect irreparable corruption and refuse to serve. It must recover
+//! from a torn write at the end, which any crash can leave.
 
 use anyhow::{Context, Result};
 use async_trait::async_trait;
@@ -7,10 +7,10 @@ use lab::Flipped;
 
 use super::{Fault, Proof, Site};
 
-/// What a node that cannot trust its data ends with.
+/// The exit code of a node with corrupt data.
 const DAMAGED: i32 = 3;
 
-/// One bit of what was synced is another.
+/// Flips one bit of synced data.
 #[derive(Default)]
 pub(super) struct FlippedBit {
     victim: Option<(usize, Flipped)>,
@@ -47,7 +47,7 @@ impl Fault for FlippedBit {
     }
 }
 
-/// Half a write at the end.
+/// Leaves a partial write at the end of the log.
 #[derive(Default)]
 pub(super) struct TornTail {
     victim: Option<(usize, usize)>,

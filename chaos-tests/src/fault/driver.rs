@@ -1,4 +1,4 @@
-//! The driver of a node's host or of its hypervisor is killed. Its guests go on, and the node starts another one.
+//! Kills the driver of a node's simulated or real host. The guests keep running, and the node restarts the driver.
 
 use anyhow::{Context, Result};
 use async_trait::async_trait;
@@ -13,7 +13,7 @@ pub(super) struct DriverKilled {
 }
 
 impl DriverKilled {
-    /// The driver of that kind that serves now.
+    /// Returns the pid of the current driver of the chosen kind.
     fn serving(&self, site: &Site, node: usize) -> Option<i32> {
         let cluster = &site.cluster;
         let pid = if self.is_real { cluster.real_driver(node) } else { cluster.driver(node) };
@@ -27,7 +27,7 @@ impl Fault for DriverKilled {
         let Some(victim) = site.take() else { return Ok(Vec::new()) };
         self.is_real = site.random.bool();
         let Some(pid) = self.serving(site, victim) else {
-            // It is just being started.
+            // It is still starting.
             site.give_back(victim);
             return Ok(Vec::new());
         };

@@ -1,5 +1,4 @@
-//! One more node joins, gets a vote, and is removed again: the group and its members change while everything else
-//! goes on.
+//! Membership changes under load: an extra node joins, becomes a voter, and is removed again.
 
 use std::time::Duration;
 
@@ -12,9 +11,9 @@ use client::{
 
 use super::{Fault, Proof, Site};
 
-/// How long a change may take to be known.
+/// The deadline for a request.
 const DEADLINE: Duration = Duration::from_secs(3);
-/// The same when it is tried again and again, and other faults wait to be mended meanwhile.
+/// The deadline for repeated attempts, which delay the healing of other faults.
 const SHORTLY: Duration = Duration::from_secs(1);
 
 #[derive(Default)]
@@ -24,7 +23,7 @@ pub(super) struct ExtraNode;
 impl Fault for ExtraNode {
     async fn strike(&mut self, site: &mut Site) -> Result<Vec<usize>> {
         let client = site.client(DEADLINE)?;
-        // It may be a member yet, when it could not be removed the last time or joined after all.
+        // It may still be a member, if the last removal failed or a late join succeeded.
         if site.lingers || !leave(site, &client).await? {
             return Ok(Vec::new());
         }
@@ -42,7 +41,7 @@ impl Fault for ExtraNode {
         let newest = views.max_by_key(|view| (view.term, view.revision)).unwrap_or_default();
         let joined = newest.nodes.into_iter().find(|node| node.name == name);
         let ended = site.cluster.ended(number);
-        // With 1 it ends that gave up to join, although that was done.
+        // Exit code 1 is allowed: the node gave up on a join that had in fact succeeded.
         if let Some(how) = ended.filter(|how| joined.is_some() && how.code() != Some(1)) {
             site.complain(number, format!("as a member it ended by itself: {how}"));
         }
@@ -55,7 +54,7 @@ impl Fault for ExtraNode {
     }
 }
 
-/// Has the extra node leave, if it lingers. It may lead: until it has gone nobody can be struck who does.
+/// Retries a pending removal of the extra node. While that node leads, no fault can target the leader.
 pub(super) async fn see_out(site: &mut Site) -> Result<()> {
     if site.lingers {
         let client = site.client(SHORTLY)?;
@@ -64,10 +63,10 @@ pub(super) async fn see_out(site: &mut Site) -> Result<()> {
     Ok(())
 }
 
-/// Has the extra node removed, and ends it; whether that was done.
+/// Removes the extra node from the cluster and stops it. Returns whether that succeeded.
 ///
 /// # Errors
-/// When it cannot be ended.
+/// If its process cannot be stopped.
 pub(crate) async fn leave(site: &mut Site, client: &Client) -> Result<bool> {
     let (_, node) = site.cluster.extra_node();
     let removed = async {
@@ -79,7 +78,7 @@ pub(crate) async fn leave(site: &mut Site, client: &Client) -> Result<bool> {
     };
     match removed.await {
         Ok(_) => {}
-        // It never joined, or is gone since an attempt of which nobody heard.
+        // It never joined, or an indeterminate attempt removed it.
         Err(error) if error.reason() == "NOT_FOUND" => {}
         Err(_) => return Ok(false),
     }

@@ -1,4 +1,4 @@
-//! A node's disk fails to sync: the node stops, since it may not acknowledge anything.
+//! Makes a node's syncs fail. The node stops, since it cannot acknowledge anything.
 
 use anyhow::{Context, Result};
 use async_trait::async_trait;
@@ -23,7 +23,7 @@ impl Fault for FailingDisk {
         let (victim, syncs) = self.victim.take().context("no disk fails")?;
         let failed = syncs.end()?;
         let stopped = failed > 0 && site.has_stopped(victim).await;
-        // It may stop slowly, and has to come back in any case.
+        // It may be slow to stop, and must be restarted in any case.
         site.cluster.kill(victim)?;
         site.cluster.run(victim)?;
         site.give_back(victim);

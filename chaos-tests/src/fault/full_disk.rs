@@ -1,4 +1,4 @@
-//! A node's disk is full: the node goes on in what it has, or stops and comes back when there is room.
+//! Fills a node's disk. The node continues in the space it has, or stops and recovers once space is free.
 
 use anyhow::{Context, Result};
 use async_trait::async_trait;
@@ -24,7 +24,7 @@ impl Fault for FullDisk {
         let victim = self.victim.take().context("no disk is full")?;
         let stopped = site.cluster.ended(victim).is_some();
         site.cluster.free_disk(victim)?;
-        // It may be about to stop, and has to come back in any case.
+        // It may be about to stop, so restart it in any case.
         site.cluster.kill(victim)?;
         site.cluster.run(victim)?;
         site.give_back(victim);

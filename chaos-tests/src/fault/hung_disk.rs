@@ -1,4 +1,4 @@
-//! A node's disk takes nothing for a while: whoever writes or syncs waits.
+//! Freezes a node's disk, so that writes and syncs block.
 
 use std::time::Duration;
 
@@ -8,7 +8,7 @@ use lab::Waiting;
 
 use super::{Fault, Proof, Site};
 
-/// What a disk that is well takes at most for a few bytes, on a busy machine.
+/// The longest that a small write takes on a healthy disk of a busy machine.
 const WELL: Duration = Duration::from_millis(500);
 
 #[derive(Default)]

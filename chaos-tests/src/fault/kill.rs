@@ -1,5 +1,4 @@
-//! A node's process is killed. Some are started again at once, before anybody has missed them, and killed once
-//! more.
+//! Kills a node's process. Half of the time it restarts at once, before its peers notice, and is killed again later.
 
 use std::os::unix::process::ExitStatusExt;
 
@@ -13,7 +12,7 @@ pub(super) const SIGKILL: i32 = 9;
 #[derive(Default)]
 pub(super) struct Kill {
     victim: Option<usize>,
-    /// What ended its process.
+    /// The signal that ended the process.
     signal: Option<i32>,
 }
 
@@ -32,7 +31,7 @@ impl Fault for Kill {
 
     async fn mend(&mut self, site: &mut Site) -> Result<Proof> {
         let victim = self.victim.take().context("nobody was killed")?;
-        // It may run already.
+        // It may have been restarted already.
         if let Some(how) = site.cluster.ended(victim) {
             site.complain(victim, format!("started again, it ended by itself: {how}"));
         }

@@ -1,4 +1,4 @@
-//! What other nodes send to a node is late, and one packet overtakes another.
+//! Delays and reorders the packets from other nodes to one node.
 
 use std::time::Duration;
 
@@ -7,7 +7,7 @@ use async_trait::async_trait;
 
 use super::{Fault, Proof, Site};
 
-/// The latest that a packet may be, milliseconds: up to more than an election takes.
+/// The range of the maximum delay, ms. It can exceed the time of an election.
 const MOST_MS: std::ops::RangeInclusive<u64> = 50..=800;
 
 #[derive(Default)]

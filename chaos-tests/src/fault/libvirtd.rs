@@ -1,4 +1,4 @@
-//! The libvirtd of a node's hypervisor is killed. Its guests go on, and it is started again.
+//! Kills the libvirtd of a node's hypervisor. The guests keep running, and libvirtd is restarted.
 
 use anyhow::{Context, Result};
 use async_trait::async_trait;
@@ -18,7 +18,7 @@ impl Fault for LibvirtdKilled {
         let Some(victim) = site.take() else { return Ok(Vec::new()) };
         let daemon = site.cluster.libvirtd(victim);
         if daemon.is_none() || site.cluster.kill_libvirtd(victim).is_err() {
-            // It is just being started.
+            // It is still starting.
             site.give_back(victim);
             return Ok(Vec::new());
         }

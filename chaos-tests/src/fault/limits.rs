@@ -1,4 +1,4 @@
-//! A node may use little of the processor or of memory, or gets no time at all.
+//! Limits a node's CPU or memory, or freezes it.
 
 use std::{os::unix::process::ExitStatusExt, time::Duration};
 
@@ -30,7 +30,7 @@ impl Fault for Limits {
     async fn mend(&mut self, site: &mut Site) -> Result<Proof> {
         let (victim, limited) = self.victim.take().context("nobody is limited")?;
         let count = limited.end()?;
-        // Who needs more memory than there is was killed, and takes a moment to end.
+        // A node that exceeded its memory limit was killed, and takes a moment to exit.
         let may_end = matches!(self.limit, Limit::Memory(_)) && count > 0;
         let mut ended = site.cluster.ended(victim);
         for _ in 0..if may_end { 20 } else { 0 } {

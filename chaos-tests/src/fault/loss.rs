@@ -1,11 +1,11 @@
-//! Packets between nodes are lost, whichever chance wants.
+//! Drops random packets between nodes.
 
 use anyhow::Result;
 use async_trait::async_trait;
 
 use super::{Fault, Proof, Site};
 
-/// Of a hundred.
+/// The range of the loss rate.
 const PERCENT: std::ops::RangeInclusive<u32> = 10..=40;
 
 #[derive(Default)]

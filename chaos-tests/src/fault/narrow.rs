@@ -1,11 +1,11 @@
-//! A node's link carries little.
+//! Limits the bandwidth of a node's link.
 
 use anyhow::{Context, Result};
 use async_trait::async_trait;
 
 use super::{Fault, Proof, Site};
 
-/// Less than what a leader sends under load, kbit/s.
+/// Less than a leader sends under load, kbit/s.
 const RATE_KBIT: std::ops::RangeInclusive<u32> = 64..=256;
 
 #[derive(Default)]

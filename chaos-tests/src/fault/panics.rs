@@ -1,4 +1,4 @@
-//! Actors of a node panic in the middle of what they do; whoever supervises them starts them again.
+//! Makes a node's actors panic in the middle of their work. Their supervisors restart them.
 
 use anyhow::{Context, Result};
 use async_trait::async_trait;

@@ -1,24 +1,24 @@
-//! Links between nodes are cut.
+//! Network partitions.
 
 use anyhow::Result;
 use async_trait::async_trait;
 
 use super::{Fault, Proof, Site};
 
-/// Which links.
+/// The topology of a partition.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Shape {
-    /// Nobody hears the leader, and it hears nobody.
+    /// The leader is isolated in both directions.
     LeaderAlone,
-    /// It is heard, and hears nobody.
+    /// The leader can send, but not receive.
     LeaderDeaf,
-    /// It hears, and is not heard.
+    /// The leader can receive, but not send.
     LeaderMute,
-    /// Two sides, each of which is alone.
+    /// A majority and a minority that cannot reach each other.
     Halves,
-    /// Everybody hears a majority, and no two the same one.
+    /// A majorities ring: each node reaches a majority, and no two reach the same one.
     Ring,
-    /// Two sides, and one node that hears both.
+    /// Two sides, and one node that reaches both.
     Bridge,
 }
 
@@ -38,7 +38,7 @@ impl Fault for Partition {
         let mut order: Vec<usize> = (0..nodes).collect();
         site.random.shuffle(&mut order);
         if let Some(leader) = site.leader.filter(|_| site.at_leader) {
-            // On the side that is told.
+            // Put the leader first, on the side that is reported as affected.
             order.retain(|node| *node != leader);
             order.insert(0, leader);
         }
@@ -61,7 +61,7 @@ impl Fault for Partition {
                 between(&order, &majority)
             }
             Shape::Bridge => {
-                // The last one hears both.
+                // The last node is the bridge.
                 order.pop();
                 between(&order[..nodes / 2], &order[nodes / 2..])
             }
@@ -80,13 +80,13 @@ impl Fault for Partition {
     }
 }
 
-/// Every link between two sides, in both directions.
+/// Returns all links between two sides, in both directions.
 fn between(one: &[usize], other: &[usize]) -> Vec<(usize, usize)> {
     let pairs = one.iter().flat_map(|a| other.iter().map(|b| (*a, *b)));
     pairs.flat_map(|(a, b)| [(a, b), (b, a)]).collect()
 }
 
-/// Every link but those to the nearest in the order: so many that each hears a majority with itself.
+/// Returns the links to cut so that each node reaches only its nearest peers, which form a majority with it.
 fn ring(order: &[usize]) -> Vec<(usize, usize)> {
     let count = order.len();
     let reach = (count / 2).div_ceil(2);
@@ -104,7 +104,7 @@ mod tests {
     use super::ring;
 
     #[test]
-    fn in_a_ring_each_hears_a_majority_and_nobody_all() {
+    fn in_a_ring_each_node_reaches_a_majority_but_not_all() {
         for count in [5, 7, 9] {
             let order: Vec<usize> = (0..count).collect();
             let cut = ring(&order);

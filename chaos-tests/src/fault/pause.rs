@@ -1,4 +1,4 @@
-//! A node's process stands still.
+//! Pauses a node's process.
 
 use anyhow::{Context, Result};
 use async_trait::async_trait;

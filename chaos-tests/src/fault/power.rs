@@ -1,4 +1,4 @@
-//! The power of a node's disk is cut, or of all at once: what was not synced is gone.
+//! Cuts the power of one node's disk, or of all at once. Unsynced data is lost.
 
 use anyhow::Result;
 use async_trait::async_trait;
@@ -26,7 +26,7 @@ impl Fault for PowerCut {
     async fn strike(&mut self, site: &mut Site) -> Result<Vec<usize>> {
         self.victims.extend(site.take());
         if self.all && !self.victims.is_empty() {
-            // The others are whoever is there.
+            // Then take every other node that is not reserved.
             site.at_leader = false;
             while let Some(other) = site.take() {
                 self.victims.push(other);

@@ -1,4 +1,4 @@
-//! The QEMUs that execute the guests of a node's hypervisor are killed.
+//! Kills the QEMU processes of a node's hypervisor.
 
 use anyhow::{Context, Result};
 use async_trait::async_trait;
@@ -17,7 +17,7 @@ impl Fault for QemusKilled {
         let Some(victim) = site.take() else { return Ok(Vec::new()) };
         self.killed = site.cluster.kill_guests(victim)?;
         if self.killed == 0 {
-            // Another host, or this one later.
+            // This host has no guests. The nemesis tries again later.
             site.give_back(victim);
             return Ok(Vec::new());
         }

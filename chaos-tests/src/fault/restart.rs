@@ -1,5 +1,4 @@
-//! A node is stopped as for an upgrade, and started again: with the next program, if it had the one of an earlier
-//! version.
+//! Stops a node gracefully and restarts it, as in an upgrade. A node of the previous version gets the new binary.
 
 use std::process::ExitStatus;
 
@@ -11,9 +10,9 @@ use super::{Fault, Proof, Site};
 #[derive(Default)]
 pub(super) struct Restart {
     victim: Option<usize>,
-    /// How it ended.
+    /// Its exit status.
     ended: Option<ExitStatus>,
-    /// Whether its program was replaced.
+    /// Whether it was upgraded.
     replaced: bool,
 }
 
@@ -22,7 +21,7 @@ impl Fault for Restart {
     async fn strike(&mut self, site: &mut Site) -> Result<Vec<usize>> {
         let Some(victim) = site.take_to_restart() else { return Ok(Vec::new()) };
         if site.cluster.ended(victim).is_some() {
-            // Whoever looks for nodes that end by themselves is to find it.
+            // Leave it for `restart_ended` to report.
             site.give_back(victim);
             return Ok(Vec::new());
         }

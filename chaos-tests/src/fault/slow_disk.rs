@@ -1,4 +1,4 @@
-//! Every sync of a node takes long.
+//! Delays every sync of a node.
 
 use std::time::Duration;
 

@@ -1,11 +1,11 @@
-//! Packets between nodes come twice, whichever chance wants.
+//! Duplicates random packets between nodes.
 
 use anyhow::Result;
 use async_trait::async_trait;
 
 use super::{Fault, Proof, Site};
 
-/// Of a hundred.
+/// The range of the duplication rate.
 const PERCENT: std::ops::RangeInclusive<u32> = 10..=60;
 
 #[derive(Default)]

@@ -1,4 +1,4 @@
-//! Fewer nodes are to vote, and then all again: the group changes while everything else goes on.
+//! Membership changes under load: lowers the number of voters, then restores it.
 
 use std::time::Duration;
 
@@ -9,7 +9,7 @@ use client::v1;
 use super::{Fault, Proof, Site};
 use crate::afterwards::{VOTERS, set_setting, votes_max};
 
-/// How long a change may take to be known.
+/// The deadline for a request.
 const DEADLINE: Duration = Duration::from_secs(3);
 
 #[derive(Default)]
@@ -24,21 +24,21 @@ impl Fault for Voters {
         let fewer = site.random.usize(3..site.nodes());
         match set_setting(&site.client(DEADLINE)?, VOTERS, fewer as u64).await {
             Ok(()) => Ok((0..site.nodes()).collect()),
-            // It may be set all the same: the next one sets it anew.
+            // The change may have taken effect anyway. The next attempt overwrites it.
             Err(_) => Ok(Vec::new()),
         }
     }
 
     async fn mend(&mut self, site: &mut Site) -> Result<Proof> {
         let after = voters(site).await;
-        // When it cannot be set now, it is in the end of the run.
+        // If this fails, the final checks restore the setting.
         let _ = set_setting(&site.client(DEADLINE)?, VOTERS, votes_max(site.nodes())).await;
         let told = format!("{} voters became {after}", self.before);
         Ok(if after == self.before || after == 0 { Err(told) } else { Ok(told) })
     }
 }
 
-/// How many nodes vote, as the node of the highest term knows; 0 when nobody answers.
+/// Returns the number of voters according to the node with the highest term; 0 if no node responds.
 async fn voters(site: &Site) -> usize {
     let views = site.views().await.into_iter().flatten();
     let votes = |node: &&v1::Node| matches!(node.role.as_str(), "leader" | "voter");

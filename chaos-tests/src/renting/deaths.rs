@@ -1,4 +1,4 @@
-//! Nodes that rent die, one after the other, and come back.
+//! Kills and restarts the nodes that rent machines, one at a time.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -12,21 +12,21 @@ use lab::{Cluster, VENDORS, VendorRegion};
 use super::LOOK;
 use crate::workload::think;
 
-/// How long a node is away that has died: for longer than its leases, so that another one rents, and then not.
+/// Alternating downtimes: longer than the node's leases, so that another node takes over, and shorter.
 const AWAY: [Duration; 2] = [Duration::from_secs(30), Duration::from_secs(1)];
-/// When the first node dies: VMs are being made then.
+/// The delay before the first kill, so that VMs are being created by then.
 const FIRST: Duration = Duration::from_secs(5);
-/// From a node's return to the next death, once each provider has lost a node that rented there. A new driver looks for a
-/// minute for machines that may turn up: sometimes it lives to find out, and sometimes it does not.
+/// The time from a restart to the next kill, once each provider has lost a node. A new driver waits a minute for
+/// machines that may still appear, and some kills should interrupt that.
 const QUIET_MS: std::ops::Range<u64> = 10_000..60_000;
 
-/// The deaths of nodes.
+/// The schedule of kills.
 pub(super) struct Deaths {
     random: fastrand::Rng,
-    /// Whether each provider is to lose a node that rents there.
+    /// Whether every provider must lose a node that rents there.
     is_whole: bool,
     pub(super) count: usize,
-    /// The providers that have.
+    /// The providers that have lost one.
     struck: BTreeSet<&'static str>,
 }
 
@@ -36,13 +36,13 @@ impl Deaths {
         Deaths { random, is_whole, count: 0, struck: BTreeSet::new() }
     }
 
-    /// The providers that are still to lose a node that rents there.
+    /// Returns the providers that still have to lose a node.
     pub(super) fn spared(&self) -> impl Iterator<Item = &'static str> {
         let all = VENDORS.iter().filter(|_| self.is_whole).map(|vendor| vendor.name);
         all.filter(|vendor| !self.struck.contains(vendor))
     }
 
-    /// Has one node after the other die that rents in some region, and come back: until all is over, and no provider is spared.
+    /// Kills and restarts nodes until the workload is over and every provider has lost one.
     pub(super) async fn go_on(
         &mut self,
         cluster: &mut Cluster,
@@ -85,12 +85,12 @@ impl Deaths {
     }
 }
 
-/// The host that is the first zone of a region.
+/// Returns the host name of a region's first zone.
 fn zone(region: &VendorRegion) -> String {
     format!("{}-{}a", region.vendor, region.name)
 }
 
-/// The nodes that rent, by the zones that they drive now.
+/// Returns the node that drives each ready zone.
 fn drivers(cluster: &Cluster) -> BTreeMap<String, usize> {
     let rows = cluster.novacron(0, &["host", "list", "-o", "json"]).ok();
     let rows: Option<Vec<serde_json::Value>> = rows.and_then(|it| serde_json::from_str(&it).ok());

@@ -1,4 +1,4 @@
-//! Clients of each node, which end with it: they ask the store on their own machine, and note what they hear.
+//! Simulated clients. Each calls the store of its own node, records its operations, and crashes with the node.
 
 use std::{
     cell::{Cell, RefCell},
@@ -26,37 +26,37 @@ use crate::{
     workload::{locks, registers},
 };
 
-/// Clients of each node that use registers, and locks.
+/// The numbers of register clients and lock clients on each node.
 const READERS: u64 = 2;
 const HOLDERS: u64 = 2;
-/// Registers that are used at one time. Each is left for a new one after so many steps, so that the search for
-/// an order stays small.
+/// The number of registers in use at a time. Each is replaced after about `STEPS_MAX` operations, to keep the
+/// linearizability search small.
 const REGISTERS: u64 = 3;
 const STEPS_MAX: u64 = 150;
 const LOCKS: u64 = 2;
-/// Answered requests that are kept to be repeated in the end.
+/// How many acknowledged requests are kept, to be repeated at the end.
 const KEPT: usize = 32;
 
 pub(super) fn admin() -> CredentialId {
     id(1)
 }
 
-/// What clients of all nodes share: it is not part of what is tested.
+/// State that all clients share, outside the system under test.
 #[derive(Default)]
 pub(super) struct Resource {
     /// The highest fence that each lock's resource has seen.
     fences: RefCell<BTreeMap<String, u64>>,
-    /// Each value is written once.
+    /// The last value written. Values are unique.
     values: Cell<u64>,
-    /// Steps of registers so far.
+    /// The number of register operations so far.
     steps: Cell<u64>,
-    /// Clients at work.
+    /// The number of running clients.
     busy: Cell<usize>,
-    /// What was done first.
+    /// The earliest acknowledged writes.
     kept: RefCell<Vec<Made>>,
 }
 
-/// A change that was made, and at which revision.
+/// An acknowledged write and its revision.
 #[derive(Clone)]
 struct Made {
     key: String,
@@ -66,7 +66,7 @@ struct Made {
 }
 
 impl Resource {
-    /// Whether nobody asks for anything.
+    /// Whether all clients have stopped.
     pub(super) fn is_idle(&self) -> bool {
         self.busy.get() == 0
     }
@@ -110,7 +110,7 @@ struct Client {
     random: fastrand::Rng,
 }
 
-/// Somebody who works; a crash ends that too.
+/// Counts a client as running until it ends or its node crashes.
 struct Busy(Rc<Common>);
 
 impl Busy {
@@ -198,13 +198,13 @@ impl Client {
         self.common.resource.keep(made);
     }
 
-    /// Sends a request once more that was answered.
+    /// Repeats an acknowledged request.
     async fn again(&self, process: &mut Process, made: Made) {
         let Made { key, etag, request, command } = made;
         let call = process.invoke("again", &key, json!({ "etag": etag }));
         let again = self.propose(Some(request), command).await;
         match &again {
-            // Nobody said that it was not done.
+            // This is not a refusal, so it must not count as a `fail`.
             Err(ProposeError::Unavailable(why)) => call.info(why.clone()),
             again => hear(call, again, |outcome| json!({ "etag": outcome.revision.as_u64() })),
         }
@@ -219,18 +219,18 @@ impl Client {
         }
     }
 
-    /// Takes a lock, if it is free, and uses what it protects.
+    /// Acquires a lock if it is free, and writes to the resource that it protects.
     async fn hold(&mut self, process: &mut Process, lock: &str) {
         let (key, ttl_ms) = (lock_key(lock), self.random.u64(1_000..3_000));
         let number = self.random.u128(..);
-        // A name for each time: whoever is refused is told which grant is in the way.
+        // A new owner name for each attempt, so that a refusal identifies the grant.
         let (ticket, owner): (TicketId, _) = (id(number), format!("{:08x}", number >> 96));
         let asked = json!({ "owner": owner, "ttl_ms": ttl_ms, "wait_ms": 0 });
         let call = process.invoke("acquire", lock, asked);
         let acquire = LockCommand::Acquire { lock: key.clone(), ticket, owner, ttl_ms, wait_ms: 0 };
         let request = self.request(&ticket.to_string());
         let answer = self.propose(Some(request), Command::Lock(acquire)).await;
-        // The grant is the entry that answered.
+        // The fence is the revision of the granting entry.
         hear(call, &answer, |outcome| json!({ "fence": outcome.revision.as_u64() }));
         let Ok(fence) = answer.map(|outcome| outcome.revision) else { return };
         let asked = json!({ "fence": fence.as_u64() });
@@ -265,7 +265,7 @@ impl Client {
         self.store.propose(Principal::Credential(admin()), request, command).await
     }
 
-    /// An idempotency key for what `what` names.
+    /// Returns a new request id with the digest of `what`.
     fn request(&mut self, what: &str) -> Request {
         Request {
             id: id(self.random.u128(..)),
@@ -283,7 +283,7 @@ fn lock_key(lock: &str) -> LockKey {
     (Name::default_project(), name(lock))
 }
 
-/// What a view holds of a register.
+/// Reads a register's value and etag from a view.
 fn held(view: &View, key: &str) -> Value {
     let row = view.state.migration_policies.get(&name(key));
     let value = row.and_then(|row| row.labels.get(&name("value").into())?.parse::<u64>().ok());
@@ -291,7 +291,7 @@ fn held(view: &View, key: &str) -> Value {
     json!({ "value": value.unwrap_or_default(), "etag": etag.unwrap_or_default() })
 }
 
-/// Notes what a client heard: what was refused was not done, unless the refusal may be of a later attempt.
+/// Records a result. A refusal is a `fail` unless an earlier attempt may have taken effect.
 fn hear(call: Call<'_>, answer: &Result<Outcome, ProposeError>, value: impl Fn(&Outcome) -> Value) {
     match answer {
         Ok(outcome) => call.ok(value(outcome)),
@@ -307,7 +307,7 @@ fn is_final(reason: Reason) -> bool {
     matches!(reason, Reason::LockHeld | Reason::Fenced | Reason::NotFound | Reason::RequestTooOld)
 }
 
-/// A refusal by its stable reason; that of a lock by its sentence, which says who holds it.
+/// Returns a refusal's stable reason or, for a held lock, its message, which names the holder.
 fn word(refused: &Rejected) -> String {
     if refused.reason == Reason::LockHeld {
         return refused.message.clone();

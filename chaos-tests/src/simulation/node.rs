@@ -1,4 +1,4 @@
-//! A node: what runs on its machine, and what of it outlives a crash.
+//! A simulated node: its tasks, and the state that survives a crash.
 
 use std::{
     cell::{Cell, RefCell},
@@ -32,23 +32,23 @@ use crate::history::History;
 const PORT: u16 = 7_000;
 
 thread_local! {
-    /// How far the wall clocks of this thread's world are off.
+    /// The offset of all wall clocks in this thread's simulation.
     static WALL_OFF_MS: Cell<i64> = const { Cell::new(0) };
-    /// For how long the machines of this thread's world have slept.
+    /// The total time for which the machines in this thread's simulation were suspended.
     static SLEPT: Cell<Duration> = const { Cell::new(Duration::ZERO) };
 }
 
-/// Says for how long all machines have slept, all at one time: their clocks have gone on, and their timers have not.
+/// Sets the total time for which all machines were suspended. Their clocks advance by it, but their timers do not.
 pub(super) fn set_slept(slept: Duration) {
     SLEPT.set(slept);
 }
 
-/// Sets all wall clocks, to so far off the right time.
+/// Sets the offset of all wall clocks.
 pub(super) fn set_wall_clocks(off_ms: i64) {
     WALL_OFF_MS.set(off_ms);
 }
 
-/// How fast things go here: as on machines of one network, with snapshots that come often.
+/// Returns the timing of a local network, with frequent snapshots.
 fn timing() -> Timing {
     Timing {
         snapshot_entries: 150,
@@ -66,7 +66,7 @@ pub(super) fn name(text: &str) -> Name {
     Name::new(text).expect("it is a name")
 }
 
-/// Machines are numbered from 1. The cluster gives the nodes on them other numbers as they join.
+/// Machines are numbered from 1. Their node ids differ: the cluster assigns those as they join.
 pub(super) type Machine = u64;
 
 pub(super) fn host(machine: Machine) -> String {
@@ -77,22 +77,22 @@ fn address(machine: Machine) -> String {
     format!("{}:{PORT}", host(machine))
 }
 
-/// What a node can be asked to do.
+/// An action that the nemesis requests from a node.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Ask {
     Snapshot,
     HandOver(NodeId),
 }
 
-/// What all nodes share, outside of the simulation.
+/// State that all nodes share, outside the simulation.
 pub(super) struct Common {
     pub(super) history: Arc<History>,
     pub(super) is_over: Cell<bool>,
     pub(super) resource: clients::Resource,
-    /// Who is to vote; all, when nobody is named.
+    /// The desired voters; empty for all nodes.
     pub(super) voters: RefCell<BTreeSet<NodeId>>,
     pub(super) is_founding: Cell<bool>,
-    /// What the cluster calls the nodes.
+    /// The node id of each machine.
     pub(super) ids: RefCell<BTreeMap<Machine, NodeId>>,
     pub(super) count: u64,
     pub(super) home: PathBuf,
@@ -100,15 +100,15 @@ pub(super) struct Common {
 
 pub(super) struct Node {
     pub(super) disk: Arc<Disk>,
-    /// While it runs.
+    /// `None` while the node is down.
     pub(super) store: RefCell<Option<Store>>,
-    /// What it is asked to do.
+    /// The pending request from the nemesis.
     pub(super) asked: RefCell<Option<Ask>>,
-    /// What was seen of it last.
+    /// The index and term of the last applied entry that was checked.
     pub(super) seen: Cell<Option<(u64, u64)>>,
 }
 
-/// What runs on a node, until it crashes.
+/// Runs a node until it crashes.
 pub(super) async fn run(
     machine: Machine,
     node: &Rc<Node>,
@@ -160,8 +160,7 @@ pub(super) async fn run(
     anyhow::bail!("{}", store.stopped().await)
 }
 
-/// Does what a node is asked to, and what the leader's actors do: lease time goes on, and those vote that are
-/// to.
+/// Carries out the nemesis' requests, and stands in for the leader's actors: advances lease time and sets the voters.
 async fn lead(store: Store, node: Rc<Node>, common: Rc<Common>) {
     loop {
         tokio::time::sleep(Duration::from_millis(300)).await;
@@ -180,13 +179,13 @@ async fn lead(store: Store, node: Rc<Node>, common: Rc<Common>) {
                 drop(store.set_voters(voters).await);
             }
             let mark = store.view().state.mark;
-            // The next one follows.
+            // After an error, the next tick follows anyway.
             let _ = store.propose_as_node(Command::Cluster(ClusterCommand::Tick(mark))).await;
         }
     }
 }
 
-/// Who connects.
+/// Accepts connections, and identifies each peer by its address.
 async fn accept(
     listener: TcpListener,
     common: Rc<Common>,
@@ -203,7 +202,7 @@ async fn accept(
     }
 }
 
-/// The first node begins the cluster and has the others join.
+/// Creates the cluster on the first node, and adds the others.
 async fn found(store: &Store, common: &Common) -> anyhow::Result<()> {
     store.found(&address(1), founding(common.count)).await?;
     for machine in 2..=common.count {
@@ -221,7 +220,7 @@ async fn found(store: &Store, common: &Common) -> anyhow::Result<()> {
         common.ids.borrow_mut().insert(machine, node);
         store.add_learner(node, &address(machine)).await?;
     }
-    // They are given votes by whoever leads, as soon as all are there.
+    // Now that all have joined, the leader makes them voters.
     common.is_founding.set(false);
     Ok(())
 }

@@ -1,4 +1,4 @@
-//! All nodes of a simulated cluster, and what must hold of them at any time.
+//! The nodes of a simulated cluster, and their invariants.
 
 use std::{
     cell::{Cell, RefCell},
@@ -20,15 +20,13 @@ use super::{
 };
 use crate::{checker::Violation, history::History};
 
-/// All nodes.
 pub(super) struct Nodes {
     all: BTreeMap<Machine, Rc<Node>>,
     common: Rc<Common>,
-    /// What was seen applied at each entry, by whichever node, at whatever time: its term and the hash of the
-    /// history up to it.
+    /// The term and history hash at each log index, as first seen on any node.
     applied: RefCell<BTreeMap<u64, (u64, Digest)>>,
-    /// Who led, by term. In a term another one can be elected whose number is higher: then the first can commit
-    /// nothing more.
+    /// The leaders of each term. A node with a higher id can be elected in the same term, after which the first one can
+    /// commit nothing.
     leaders: RefCell<BTreeSet<(u64, NodeId)>>,
     violations: RefCell<Vec<Violation>>,
 }
@@ -60,7 +58,7 @@ impl Nodes {
         }
     }
 
-    /// Puts them into a world.
+    /// Adds the nodes to a simulation.
     pub(super) fn place(&self, sim: &mut Sim<'static>) {
         for (number, node) in &self.all {
             let (number, node, common) = (*number, node.clone(), self.common.clone());
@@ -71,7 +69,7 @@ impl Nodes {
         }
     }
 
-    /// The numbers of those that run.
+    /// Returns the machines that are running.
     pub(super) fn running(&self) -> Vec<Machine> {
         let runs = |node: &Node| node.store.borrow().is_some();
         self.all.iter().filter(|(_, node)| runs(node)).map(|(number, _)| *number).collect()
@@ -94,7 +92,7 @@ impl Nodes {
         self.all[&machine].store.borrow().clone()
     }
 
-    /// What the cluster calls the node on a machine.
+    /// Returns a machine's node id.
     pub(super) fn id(&self, machine: Machine) -> NodeId {
         self.common.ids.borrow()[&machine]
     }
@@ -103,15 +101,15 @@ impl Nodes {
         self.all[&machine].asked.replace(Some(what));
     }
 
-    /// Names who is to vote: these machines, or all.
+    /// Sets the desired voters; empty for all nodes.
     pub(super) fn let_vote(&self, machines: &[Machine]) {
         self.common.voters.replace(machines.iter().map(|machine| self.id(*machine)).collect());
     }
 
-    /// A node's process ends where it is; with `power` gone too, some of what was not synced is lost.
+    /// Crashes a node. With `power`, some unsynced records are lost too. Returns their number.
     pub(super) fn crash(&self, sim: &mut Sim<'static>, number: Machine, power: bool) -> usize {
         let node = &self.all[&number];
-        // Before its world goes: what is still under way is dropped in it.
+        // Release the store first, so that pending work is dropped inside the node's runtime.
         node.store.take();
         node.seen.set(None);
         sim.crash(host(number));
@@ -137,12 +135,12 @@ impl Nodes {
         self.all.values().all(|node| is_up(node)) && self.leader().is_some_and(votes)
     }
 
-    /// Clients end what they do.
+    /// Asks the clients to stop.
     pub(super) fn stop(&self) {
         self.common.is_over.set(true);
     }
 
-    /// Whether all nodes hold the same, and nobody asks for anything any more.
+    /// Whether all nodes have the same state, and all clients have stopped.
     pub(super) fn agree(&self) -> bool {
         let held = |node: &Node| {
             let store = node.store.borrow();
@@ -154,7 +152,7 @@ impl Nodes {
         first.is_some() && all.all(|held| held == first) && self.common.resource.is_idle()
     }
 
-    /// Looks at all of them, and whether what one holds fits what any ever held.
+    /// Checks each node's leadership and last applied entry against all earlier observations.
     pub(super) fn inspect(&self, trace: &Trace) {
         for (number, node) in &self.all {
             let Some(store) = node.store.borrow().clone() else { continue };
@@ -197,7 +195,7 @@ impl Nodes {
 
     fn complain(&self, model: &'static str, key: &str, what: String) {
         let mut violations = self.violations.borrow_mut();
-        // What has gone apart is seen at every look.
+        // A divergence would be reported again at every check.
         if violations.len() < 100 {
             violations.push(Violation { model, key: key.to_owned(), what });
         }

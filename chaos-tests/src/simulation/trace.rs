@@ -1,4 +1,4 @@
-//! Everything that happened, in its order.
+//! The trace: all events of a simulation in order, and their hash.
 
 use std::{
     cell::{Cell, RefCell},
@@ -28,12 +28,12 @@ impl Trace {
         self.count.set(self.count.get() + 1);
         self.digest.set(link(self.digest.get(), line));
         if let Some(file) = &mut *self.file.borrow_mut() {
-            // The hash tells whether two runs are the same; the file is for people.
+            // The file is only for debugging. Runs are compared by the hash.
             let _ = writeln!(file, "{line}");
         }
     }
 
-    /// How much there was, and its hash.
+    /// Returns the number of events and their hash.
     pub(super) fn end(&self) -> (u64, Digest) {
         if let Some(file) = &mut *self.file.borrow_mut() {
             let _ = file.flush();

@@ -1,4 +1,4 @@
-//! What befalls a simulated cluster: several things at once, each for a while.
+//! Schedules the faults of a simulated cluster, up to 3 at a time.
 
 use std::{collections::BTreeMap, time::Duration};
 
@@ -10,7 +10,7 @@ use super::{
     trace::Trace,
 };
 
-/// What may befall it.
+/// The kinds of faults.
 const KINDS: [&str; 13] = [
     "alone",
     "halves",
@@ -27,20 +27,20 @@ const KINDS: [&str; 13] = [
     "clock-jump",
 ];
 
-/// Things at one time.
+/// The most faults at a time.
 const MOST: usize = 3;
 
-/// Something that lasts.
+/// An active fault.
 enum Trouble {
-    /// Nothing goes from the first to the second of each.
+    /// One-way partitions, from the first machine of each pair to the second.
     Cut(Vec<(Machine, Machine)>),
-    /// What goes between them waits.
+    /// Links whose messages are held back.
     Held(Vec<(Machine, Machine)>),
-    /// What goes between them takes long.
+    /// This machine's links have high latency.
     Slow(Machine),
-    /// Those do not run.
+    /// These machines are down.
     Down(Vec<Machine>),
-    /// Not all vote.
+    /// Only some nodes are voters.
     Few,
 }
 
@@ -57,12 +57,12 @@ impl Weather {
         Weather { machines, now: Vec::new(), next: Duration::ZERO, struck: BTreeMap::new() }
     }
 
-    /// How often each kind struck.
+    /// Returns how often each kind was injected.
     pub(super) fn struck(self) -> BTreeMap<&'static str, u64> {
         self.struck
     }
 
-    /// A moment passes: what has lasted long enough ends, and something new may come.
+    /// Heals the faults that have expired, and may inject a new one.
     pub(super) fn pass(&mut self, sim: &mut Sim<'static>, nodes: &Nodes, trace: &Trace) {
         let now = sim.elapsed();
         while let Some(at) = self.now.iter().position(|(until, _)| *until <= now) {
@@ -77,7 +77,7 @@ impl Weather {
             let kind = KINDS[fastrand::usize(..KINDS.len())];
             if let Some(trouble) = self.begin(kind, sim, nodes, trace) {
                 let mut lasts = Duration::from_millis(fastrand::u64(200..5_000));
-                // Some are started again at once, before anybody has missed them.
+                // Some nodes restart at once, before their peers notice.
                 if matches!(trouble, Some(Trouble::Down(_))) && fastrand::bool() {
                     lasts = Duration::from_millis(fastrand::u64(1..150));
                 }
@@ -87,14 +87,14 @@ impl Weather {
         }
     }
 
-    /// Everything ends.
+    /// Heals all faults.
     pub(super) fn clear(&mut self, sim: &mut Sim<'static>, nodes: &Nodes, trace: &Trace) {
         for (_, trouble) in std::mem::take(&mut self.now) {
             self.end(trouble, sim, nodes, trace);
         }
     }
 
-    /// Begins something, if it can be: the answer is what is to end, or nothing when it is over already.
+    /// Injects a fault. Returns `None` if that is not possible now, and `Some(None)` if it needs no healing.
     fn begin(
         &self,
         kind: &'static str,
@@ -103,7 +103,7 @@ impl Weather {
         trace: &Trace,
     ) -> Option<Option<Trouble>> {
         let running = nodes.running();
-        // Half of the time whoever leads.
+        // Target the leader half of the time.
         let leader = nodes.leader().filter(|_| fastrand::bool());
         let one = leader.or_else(|| fastrand::choice(&running).copied())?;
         let others: Vec<Machine> = (1..=self.machines).filter(|other| *other != one).collect();
@@ -190,8 +190,7 @@ impl Weather {
         Trouble::Cut(free)
     }
 
-    /// Whether nothing is done to what goes from the first to the second: one thing is taken away by whoever
-    /// brought it.
+    /// Whether no fault affects a link in this direction. Faults must not share a link, or healing one would heal both.
     fn is_free(&self, (from, to): (Machine, Machine)) -> bool {
         !self.now.iter().any(|(_, trouble)| match trouble {
             Trouble::Cut(pairs) => pairs.contains(&(from, to)),

@@ -1,5 +1,4 @@
-//! Backups: one after the other is made while everything else goes on. In the end a cluster begins again from the
-//! last one, and is asked for every register.
+//! The backup workload: takes backups during the run. At the end, the last one is restored and every register is read.
 
 use std::{
     path::{Path, PathBuf},
@@ -14,19 +13,19 @@ use super::{Load, registers::Registers, think};
 
 pub(crate) const MODEL: &str = "backup";
 
-/// Those that were made.
+/// Keeps the last successful backup.
 pub(crate) struct Backups {
     directory: PathBuf,
     last: Mutex<Option<PathBuf>>,
 }
 
 impl Backups {
-    /// Keeps them in a directory.
+    /// Stores backups in this directory.
     pub(crate) fn in_directory(directory: &Path) -> Arc<Backups> {
         Arc::new(Backups { directory: directory.to_owned(), last: Mutex::default() })
     }
 
-    /// Makes one after the other, until the load is over.
+    /// Takes one backup after another until the load stops.
     pub(crate) fn make_them(self: &Arc<Backups>, load: &Load, seed: u64) -> JoinSet<()> {
         let (backups, load) = (self.clone(), load.clone());
         let mut random = fastrand::Rng::with_seed(seed ^ (1 << 56));
@@ -45,7 +44,7 @@ impl Backups {
                 call.hear_of(&made, |made| json!({ "revision": made.revision }));
                 let gone = if made.is_ok() { backups.put(path) } else { Some(path) };
                 if let Some(gone) = gone {
-                    // There may be none: it was not even begun.
+                    // The file is missing if the backup never started.
                     let _ = std::fs::remove_file(gone);
                 }
             }
@@ -53,12 +52,12 @@ impl Backups {
         all
     }
 
-    /// The last one.
+    /// Returns the path of the last backup.
     pub(crate) fn last(&self) -> Option<PathBuf> {
         self.last.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    /// Removes it.
+    /// Deletes the last backup.
     pub(crate) fn remove(&self) {
         if let Some(last) = self.last() {
             let _ = std::fs::remove_file(last);
@@ -70,8 +69,7 @@ impl Backups {
     }
 }
 
-/// Asks a cluster that has begun again from a backup for every register that there ever was. What it answers belongs
-/// to the history.
+/// Reads every register from a restored cluster, and records the results in the history.
 pub(crate) async fn read_outcomes(
     load: &Load,
     registers: &Registers,

@@ -1,5 +1,5 @@
-//! Lists, labels of VMs that never start: elements are only ever appended, by reading the list and writing it back with
-//! one more if nobody else has. A list is left for a new one when it is full.
+//! The list-append workload. A list is stored in the labels of a VM that never starts. Clients append by reading it and
+//! writing it back with its etag. A full list is replaced by a new one.
 
 use std::{
     collections::BTreeMap,
@@ -18,7 +18,7 @@ use crate::history::Process;
 
 pub(crate) const MODEL: &str = "list";
 
-/// How many labels a VM may have, less the one that registers have.
+/// Below the limit on a VM's labels, of which the register value takes one.
 const ELEMENTS_MAX: usize = 60;
 
 /// The list in use.
@@ -29,10 +29,10 @@ pub(crate) struct Lists {
 }
 
 impl Lists {
-    /// Makes the first one.
+    /// Creates the first list.
     ///
     /// # Errors
-    /// What the cluster answered.
+    /// If a request fails.
     pub(crate) async fn make(load: &Load) -> Result<Arc<Lists>, Error> {
         let lists = Lists {
             name: Mutex::default(),
@@ -43,7 +43,7 @@ impl Lists {
         Ok(Arc::new(lists))
     }
 
-    /// So many clients read and append until the load is over.
+    /// Starts clients that read and append until the load stops.
     pub(crate) fn use_them(self: &Arc<Lists>, load: &Load, clients: u64, seed: u64) -> JoinSet<()> {
         let mut all = JoinSet::new();
         for number in 0..clients {
@@ -65,14 +65,14 @@ impl Lists {
         let Some((spec, etag)) = read(load.to_read(random), process, &name).await else { return };
         let count = elements(&spec).len();
         if count >= ELEMENTS_MAX {
-            // When it cannot be made just now, the next one who comes does it.
+            // If this fails, the next client tries again.
             let _ = self.renew(&load.patient).await;
         } else if random.bool() {
             let element = self.next_element.fetch_add(1, Ordering::Relaxed);
             let mut spec = spec;
             spec.labels.insert(format!("e{count:02}"), element.to_string());
             let way = load.way(random);
-            // What is not even sent needs no line.
+            // A request that is never sent is not recorded.
             let Ok(Some(mutation)) = way.client().mutation().await else { return };
             let asked = json!({ "element": element, "at": count });
             let call = process.invoke("append", &name, asked);
@@ -106,7 +106,7 @@ async fn read(client: &Client, process: &mut Process, name: &str) -> Option<(v1:
     Some((vm.spec?, vm.etag))
 }
 
-/// The elements, by their places.
+/// Returns the elements in order.
 fn elements(spec: &v1::VmSpec) -> Vec<u64> {
     let places: BTreeMap<&String, u64> = spec
         .labels

@@ -1,5 +1,5 @@
-//! Lives of VMs, on simulated and on real hosts: each is made by a client, then started, stopped, moved and deleted by
-//! the same one, one thing after the other. Some requests are sent once more when they have been answered.
+//! The VM lifecycle workload, on simulated and real hosts. One client creates a VM, then starts, stops, migrates and
+//! deletes it, one request at a time. Some acknowledged requests are repeated.
 
 use std::{
     collections::BTreeMap,
@@ -23,26 +23,26 @@ use crate::history::Process;
 
 pub(crate) const MODEL: &str = "life";
 
-/// What is done to one at most, before it is deleted or, now and then, left as it is.
+/// The limit on actions for a VM before it is deleted or, sometimes, left.
 const STEPS_MAX: u8 = 6;
-/// How long what cannot be done just now is asked again, under the same request id.
+/// How long a temporary refusal is retried, with the same request id.
 const PERSISTS: Duration = Duration::from_secs(20);
-/// VMs that are made anew elsewhere when their host is lost; the others wait for it.
+/// The share of VMs that are rebuilt elsewhere when their host is lost. The others wait for it.
 const GO_ELSEWHERE_PERCENT: u8 = 70;
-/// VMs that run from the beginning.
+/// The share of VMs that are created running.
 const RUN_PERCENT: u8 = 75;
-/// What is done to a VM is to move it.
+/// The share of actions that are migrations.
 const MOVE_PERCENT: u8 = 40;
-/// Of a page.
+/// The page size for lists.
 const PAGE: u32 = 500;
-/// How long VMs may take to become what they are to be.
+/// How long VMs may take to reach their desired state.
 const SETTLE: Duration = Duration::from_secs(60);
-/// A guest that crashed so often waits for half a minute and more before it starts again, for five minutes in the end.
+/// After this many crashes, a guest's restart backoff is between 30 s and 5 minutes.
 const CRASHED_OFTEN: u32 = 6;
-/// Between two looks at them.
+/// The polling interval.
 const LOOK: Duration = Duration::from_millis(500);
 
-/// What is asked of a VM.
+/// A request for a VM.
 #[derive(Clone)]
 pub(super) enum Ask {
     Create(Box<v1::CreateVmRequest>),
@@ -52,14 +52,14 @@ pub(super) enum Ask {
     Delete(v1::DeleteVmRequest),
 }
 
-/// All lives.
+/// Counts the VMs that the workload has begun to create.
 #[derive(Default)]
 pub(crate) struct Lives {
     begun: AtomicU64,
 }
 
 impl HostKind {
-    /// VMs that are left as they are: they take room on the hosts to the end of a run.
+    /// Returns the share of VMs that are not deleted. They use host capacity until the run ends.
     fn left_percent(self) -> u8 {
         match self {
             HostKind::Simulated => 30,
@@ -67,7 +67,7 @@ impl HostKind {
         }
     }
 
-    /// Between two things that are done to a VM. What is done to real ones is more work for this machine.
+    /// Returns the time between actions on a VM. Real VMs put more load on this machine.
     fn pause_ms(self) -> Range<u64> {
         match self {
             HostKind::Simulated => 100..3_000,
@@ -82,7 +82,7 @@ impl HostKind {
                 let failover = if elsewhere { "rebuild" } else { "stay" }.to_owned();
                 v1::VmSpec { failover, ..vms::spec(0) }
             }
-            // Nothing tells the cluster for certain that a real host's guests have ended.
+            // No failover: the cluster gets no proof that a real host's guests have ended.
             HostKind::Real => v1::VmSpec {
                 vcpus: 1,
                 memory_mib: 16,
@@ -95,7 +95,7 @@ impl HostKind {
 }
 
 impl Lives {
-    /// So many clients lead VMs through their lives until the load is over.
+    /// Starts clients that run VM lifecycles until the load stops.
     pub(crate) fn lead(
         self: &Arc<Lives>,
         load: &Load,
@@ -119,8 +119,8 @@ impl Lives {
         all
     }
 
-    /// Looks at what has become of them all, when nothing more is about to: it belongs to the history. The error is
-    /// that they do not come to rest.
+    /// Waits until all VMs are at rest, and records their final states in the history. Fails if they do not come to
+    /// rest.
     pub(crate) async fn read_outcomes(&self, load: &Load) -> Result<(), String> {
         let begun = Instant::now();
         let (all, resting) = loop {
@@ -149,14 +149,14 @@ impl Lives {
     }
 }
 
-/// The VMs that live, by their names.
+/// Returns this workload's VMs by name.
 async fn list(client: &Client) -> Result<BTreeMap<String, v1::Vm>, Error> {
     let all = vms::list(client, PAGE, "").await?;
     let ours = all.into_iter().filter(|vm| vm.name.starts_with('v'));
     Ok(ours.map(|vm| (vm.name.clone(), vm)).collect())
 }
 
-/// A life, until something is not known or there is enough of it.
+/// Runs one VM's lifecycle. It ends early if a create, start or stop does not succeed.
 async fn live(
     load: &Load,
     kind: HostKind,
@@ -191,7 +191,7 @@ async fn live(
                 let mutation = Some(mutation);
                 Ask::Migrate(v1::MigrateVmRequest { mutation, vm, ..Default::default() })
             };
-            // There may be nowhere to go just now.
+            // This may fail for lack of a target host.
             act(load, process, "migrate", name, Value::Null, migrate, random).await;
             continue;
         }
@@ -209,7 +209,7 @@ async fn live(
             act(load, process, "start", name, Value::Null, start, random).await
         };
         if !done {
-            // Of real ones none is left: they would fill their hosts.
+            // Real VMs are always deleted, or they would fill their hosts.
             if kind.left_percent() == 0 {
                 break;
             }
@@ -217,7 +217,7 @@ async fn live(
         }
         runs = !runs;
     }
-    // What there is in the end is left to be looked at.
+    // VMs that exist when the load stops are left for the final check.
     if !load.is_over() && random.u8(..100) >= kind.left_percent() {
         let delete = |mutation| {
             let (mutation, vm) = (Some(mutation), name.to_owned());
@@ -227,7 +227,7 @@ async fn live(
     }
 }
 
-/// Asks for something, some of it once more under the same request id; whether it was done.
+/// Sends a request, and sometimes repeats it with the same request id. Returns whether it succeeded.
 async fn act(
     load: &Load,
     process: &mut Process,
@@ -238,7 +238,7 @@ async fn act(
     random: &mut fastrand::Rng,
 ) -> bool {
     let client = load.to_change(random);
-    // What is not even sent needs no line.
+    // A request that is never sent is not recorded.
     let Ok(Some(mutation)) = client.mutation().await else { return false };
     let ask = ask(mutation);
     let call = process.invoke(f, name, asked);
@@ -262,7 +262,7 @@ async fn act(
     true
 }
 
-/// Whether a refusal is of this moment: something else is being done to the VM, or a disk is full.
+/// Whether a refusal is temporary: the VM is busy, or a disk is full.
 fn passes(error: &Error) -> bool {
     matches!(error.reason().as_str(), "VM_BUSY" | "DISK_FULL")
 }

@@ -1,5 +1,5 @@
-//! Locks around something that checks fences: taken, renewed, given back, and also forgotten and used for too
-//! long.
+//! The lock workload, with a resource that checks fences. Clients acquire, renew and release locks. Some never release
+//! theirs, or use them after they have expired.
 
 use std::{
     collections::BTreeMap,
@@ -17,22 +17,22 @@ use super::{Load, think};
 use crate::history::Process;
 
 pub(crate) const MODEL: &str = "lock";
-/// How it is refused to renew or to release what is not held any more.
+/// The refusal of a renewal or release when the lock is no longer held.
 pub(crate) const FENCED: &str = "FENCED";
-/// How a lock is refused that somebody holds.
+/// The refusal of an acquisition when another client holds the lock.
 const HELD: &str = "LOCK_HELD";
 
 const LOCKS: usize = 2;
 const TTL_MS: std::ops::Range<u64> = 2_000..4_000;
 const WAIT_MS: u64 = 1_000;
 
-/// Who holds a lock, as the sentence says with which it is refused.
+/// Extracts the holder from the message of a refusal.
 pub(crate) fn held_by(refusal: &str) -> Option<&str> {
     let (_, rest) = refusal.split_once(" is held by ")?;
     rest.split_once(" for ").map(|(owner, _)| owner)
 }
 
-/// What the locks protect: it keeps the highest fence that it has seen, and refuses a lower one.
+/// The resource that the locks protect. It keeps the highest fence that it has seen, and refuses lower ones.
 #[derive(Default)]
 struct Resource(Mutex<BTreeMap<String, u64>>);
 
@@ -48,7 +48,7 @@ impl Resource {
     }
 }
 
-/// So many clients take locks until the load is over.
+/// Starts clients that acquire locks until the load stops.
 pub(crate) fn take(load: &Load, clients: u64, seed: u64) -> JoinSet<()> {
     let resource = Arc::new(Resource::default());
     let mut all = JoinSet::new();
@@ -59,7 +59,7 @@ pub(crate) fn take(load: &Load, clients: u64, seed: u64) -> JoinSet<()> {
             let mut process = load.history.process(MODEL);
             let mut turn = 0_u64;
             while !load.is_over() {
-                // A name for each time: whoever is refused is told which grant is in the way.
+                // A new owner name for each attempt, so that a refusal identifies the grant.
                 turn += 1;
                 let owner = format!("holder-{number}-{turn}");
                 let lock = format!("lock-{}", random.usize(..LOCKS));
@@ -71,7 +71,7 @@ pub(crate) fn take(load: &Load, clients: u64, seed: u64) -> JoinSet<()> {
     all
 }
 
-/// Takes a lock, if it can be had, and uses what it protects.
+/// Acquires a lock if possible, and writes to the resource that it protects.
 async fn hold(
     load: &Load,
     process: &mut Process,
@@ -85,11 +85,11 @@ async fn hold(
     let asked = json!({ "owner": owner, "ttl_ms": ttl_ms, "wait_ms": wait_ms });
     let call = process.invoke("acquire", lock, asked);
     let granted = acquire(client, lock, owner, ttl_ms, wait_ms).await;
-    // Who still waits for it may have it later, and does not hear of it.
+    // A request that is still queued may be granted later, so it is indeterminate.
     let fence = match &granted {
         Ok(granted) if !granted.held => return drop(call),
         Ok(granted) => granted.fence,
-        // The whole sentence: it says who holds it.
+        // Record the whole message, which names the holder.
         Err(error @ Error::Refused(_)) if error.reason() == HELD => {
             return call.fail(error.to_string());
         }
@@ -111,7 +111,7 @@ async fn hold(
             let renewed = renew(load.to_change(random), lock, fence).await;
             call.hear(&renewed, |_| json!({}));
         }
-        // Some hold it for longer than they may.
+        // In total, this may exceed the TTL.
         think(random, 20..ttl_ms / 2).await;
     }
     if random.u8(..100) < 80 {

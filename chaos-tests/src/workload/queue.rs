@@ -1,5 +1,5 @@
-//! Operations: hosts' drivers are asked whether they answer, through the queues of two classes. Some requests are
-//! sent once more when they have been answered. In the end every operation that there is is looked at.
+//! The operation queue workload: probes hosts through the queues of two classes. Some acknowledged requests are
+//! repeated. At the end, all operations are read.
 
 use std::{
     sync::{
@@ -22,21 +22,21 @@ use crate::history::Process;
 pub(crate) const MODEL: &str = "queue";
 
 const CLASSES: [&str; 2] = ["monitoring-alerts", "cost-analysis"];
-/// Of a page.
+/// The page size for lists.
 const PAGE: u32 = 500;
-/// How long operations may take to end when nothing more befalls the cluster.
+/// How long operations may take to end after all faults are healed.
 const SETTLE: Duration = Duration::from_secs(90);
-/// Between two looks at them.
+/// The polling interval.
 const LOOK: Duration = Duration::from_secs(1);
 
-/// Those who ask.
+/// Counts the probes, to name them.
 #[derive(Default)]
 pub(crate) struct Queue {
     begun: AtomicU64,
 }
 
 impl Queue {
-    /// So many clients have drivers asked until the load is over.
+    /// Starts clients that probe hosts until the load stops.
     pub(crate) fn fill(self: &Arc<Queue>, load: &Load, clients: u64, seed: u64) -> JoinSet<()> {
         let mut all = JoinSet::new();
         for number in 0..clients {
@@ -57,7 +57,7 @@ impl Queue {
 
 async fn ask(load: &Load, process: &mut Process, name: &str, random: &mut fastrand::Rng) {
     let client = load.to_change(random);
-    // What is not even sent needs no line.
+    // A request that is never sent is not recorded.
     let Ok(Some(mutation)) = client.mutation().await else { return };
     let class = CLASSES[random.usize(..CLASSES.len())].to_owned();
     let call = process.invoke("probe", name, json!({ "class": class }));
@@ -80,11 +80,10 @@ async fn send(client: &Client, request: v1::ProbeHostsRequest) -> Result<v1::Out
     sent.await
 }
 
-/// Looks at all operations that there are, of every kind, when nothing more is about to happen to them: it belongs to
-/// the history.
+/// Waits until the operations of every kind have ended, and records their final states in the history.
 ///
 /// # Errors
-/// That they cannot be listed.
+/// If they cannot be listed.
 pub(crate) async fn read_outcomes(load: &Load) -> Result<(), Error> {
     let begun = Instant::now();
     let all = loop {

@@ -1,7 +1,6 @@
-//! Registers: labels of VMs that never start. They are read, written, and changed if they hold what they held.
-//! Every value is written once. A register is used for a while and then left for a new one: so the search for
-//! an order of what was done to it ends. Now and then all are listed, and requests are repeated that were answered
-//! long ago.
+//! The register workload: read, write and compare-and-swap on a label of a VM that never starts. Values are unique.
+//! Each register is replaced after a while, so that the linearizability search stays feasible. Clients also list all
+//! registers, and repeat requests that were acknowledged long ago.
 
 use std::sync::{
     Arc, Mutex, MutexGuard, PoisonError,
@@ -22,51 +21,51 @@ use super::{
 use crate::history::Process;
 
 pub(crate) const MODEL: &str = "register";
-/// How a change is refused that is based on another value.
+/// The refusal of a failed compare-and-swap.
 pub(crate) const NOT_THAT_ONE: &str = "ETAG_MISMATCH";
 
-/// Registers in use at one time.
+/// The number of registers in use at a time.
 const IN_USE: usize = 8;
-/// What is done to one at most, and of that without an answer.
+/// A register is replaced after this many operations, or this many indeterminate ones.
 const STEPS_MAX: usize = 400;
 const UNKNOWN_MAX: usize = 16;
 
-/// Steps that list all registers, and that repeat an old request, percent.
+/// The shares of operations that list all registers, and that repeat an old request.
 const LISTS_PERCENT: u8 = 3;
 const OLD_PERCENT: u8 = 3;
-/// All registers have it in their names, and no other VM has.
+/// Matches the names of all registers, and of no other VM.
 const FILTER: &str = "name:r";
-/// Of a page of them: there are several pages before long.
+/// The page size, small enough that lists soon have several pages.
 const PAGE: u32 = 20;
-/// Answered requests that are kept to be repeated.
+/// How many acknowledged requests are kept to be repeated.
 const KEPT: usize = 64;
 
 /// A register in use.
 struct Register {
     name: String,
-    /// A value that it held, and the revision that wrote it.
+    /// The newest value that a client has seen, and its etag.
     seen: Mutex<(u64, u64)>,
-    /// Steps, and those of them without an answer.
+    /// The numbers of all operations and of the indeterminate ones.
     steps: Mutex<(usize, usize)>,
-    /// Whether somebody makes the next one.
+    /// Whether a client is creating its replacement.
     replaced: AtomicBool,
 }
 
-/// A change that was made, and at which revision.
+/// An acknowledged write and its revision.
 #[derive(Clone)]
 struct Made {
     request: v1::UpdateVmRequest,
     etag: u64,
 }
 
-/// Some of all changes that were made: each is as likely to be there as any other, so that there are old ones.
+/// A reservoir sample of all acknowledged writes, so that old ones are included.
 #[derive(Default)]
 struct Kept {
     offered: usize,
     changes: Vec<Made>,
 }
 
-/// All of them.
+/// All registers, in use and retired.
 pub(crate) struct Registers {
     in_use: Mutex<Vec<Arc<Register>>>,
     left: Mutex<Vec<Arc<Register>>>,
@@ -76,10 +75,10 @@ pub(crate) struct Registers {
 }
 
 impl Registers {
-    /// Makes the first ones.
+    /// Creates the first registers.
     ///
     /// # Errors
-    /// What the cluster answered.
+    /// If a request fails.
     pub(crate) async fn make(load: &Load) -> Result<Arc<Registers>, Error> {
         let image = v1::CreateImageRequest {
             mutation: load.patient.mutation().await?,
@@ -105,7 +104,7 @@ impl Registers {
         Ok(registers)
     }
 
-    /// So many clients use them until the load is over.
+    /// Starts clients that use the registers until the load stops.
     pub(crate) fn use_them(
         self: &Arc<Registers>,
         load: &Load,
@@ -127,11 +126,10 @@ impl Registers {
         all
     }
 
-    /// Reads all of them through a node, also those that were left: what comes back belongs to the history like
-    /// any other read. It ends with the first one of which nothing comes back.
+    /// Reads all registers, including retired ones, through one node, and records the reads in the history.
     ///
     /// # Errors
-    /// The name of that one.
+    /// If a read fails. It stops there and returns that register's name.
     pub(crate) async fn read_all(&self, load: &Load, node: usize) -> Result<(), String> {
         let mut process = load.history.process(MODEL);
         let patient = load.node(node).clone().within(super::PATIENT);
@@ -145,26 +143,26 @@ impl Registers {
         Ok(())
     }
 
-    /// The names of all that there ever were.
+    /// Returns the names of all registers, including retired ones.
     pub(crate) fn names(&self) -> Vec<String> {
         let all = [&self.in_use, &self.left];
         all.iter().flat_map(|all| lock(all).clone()).map(|register| register.name.clone()).collect()
     }
 
-    /// Asks for one, for what is no part of the registers' own history: its value and its etag.
+    /// Reads a register's value and etag without recording the read.
     ///
     /// # Errors
-    /// What the cluster answered.
+    /// If the request fails.
     pub(crate) async fn ask(&self, client: &Client, name: &str) -> Result<(u64, u64), Error> {
         let request = v1::GetVmRequest { vm: name.to_owned(), ..Default::default() };
         let vm = get(client, request).await?;
         Ok((value(&vm), vm.etag))
     }
 
-    /// Writes one; the answer is the revision.
+    /// Writes to a register, and returns the revision.
     ///
     /// # Errors
-    /// What the cluster answered.
+    /// If the request fails.
     pub(crate) async fn write_one(&self, load: &Load) -> Result<u64, Error> {
         let register = self.in_use()[0].clone();
         let mut process = load.history.process(MODEL);
@@ -199,7 +197,7 @@ impl Registers {
         let place = random.usize(..IN_USE);
         let register = self.in_use()[place].clone();
         if register.is_spent() {
-            // One client makes the next one; the others find it.
+            // Only one client creates the replacement.
             if !register.replaced.swap(true, Ordering::Relaxed) {
                 match self.create(load, process).await {
                     Ok(new) => {
@@ -232,7 +230,7 @@ impl Registers {
         register.count(known);
     }
 
-    /// Lists all registers, and notes what is told of those in use.
+    /// Lists all registers, and records the values of those in use.
     async fn list(&self, client: &Client, process: &mut Process) {
         let used: Vec<String> =
             self.in_use().iter().map(|register| register.name.clone()).collect();
@@ -262,8 +260,8 @@ impl Registers {
         random.choice(&kept.changes).cloned()
     }
 
-    /// Writes a new value, over any other or over one that was seen. Some requests are sent once more when
-    /// they have been answered.
+    /// Writes a new value, as a compare-and-swap if `over` is given. Sometimes repeats the acknowledged request.
+    /// Returns whether the result is definite.
     async fn change(
         &self,
         load: &Load,
@@ -331,7 +329,7 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// Reads a register; false when nobody answered.
+/// Reads a register. Returns whether that succeeded.
 async fn read(
     client: &Client,
     process: &mut Process,
@@ -369,7 +367,7 @@ async fn change(
     Ok((update(way, request.clone()).await?, request))
 }
 
-/// Sends a request once more that was answered.
+/// Repeats an acknowledged request.
 async fn again(way: Way<'_>, process: &mut Process, made: Made) {
     let Made { request, etag } = made;
     let call = process.invoke("again", &request.vm, json!({ "etag": etag }));

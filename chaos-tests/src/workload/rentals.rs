@@ -1,4 +1,5 @@
-//! Rented machines: clients make VMs that only a cloud takes, and delete most of them, often before their machine runs.
+//! The renting workload: clients create VMs that fit only in a cloud, and delete most of them, often before their
+//! machine runs.
 
 use std::time::{Duration, Instant};
 
@@ -15,23 +16,23 @@ use super::{
 use crate::history::Process;
 
 pub(crate) const MODEL: &str = "rental";
-/// What they boot from.
+/// The VMs' image.
 pub(crate) const IMAGE: &str = "tiny";
 
-/// VMs that are left as they are.
+/// The share of VMs that are not deleted.
 const LEFT_PERCENT: u8 = 20;
-/// VMs that get spot machines.
+/// The share of VMs on spot machines.
 const SPOT_PERCENT: u8 = 40;
-/// Between making a VM and deleting it.
+/// The time from creating a VM to deleting it.
 const KEPT_MS: std::ops::Range<u64> = 0..20_000;
-/// The most that a VM's machine may cost, millionths an hour: the largest type costs less.
+/// A VM's price limit, millionths per hour. The largest machine type costs less.
 const PRICE_MAX: u64 = 1_000_000;
-/// How long something is asked again that was refused or not answered, under one request id, and how often.
+/// The timeout and interval for retrying a failed request with the same request id.
 const PERSISTS: Duration = Duration::from_secs(60);
 const AGAIN: Duration = Duration::from_secs(1);
 
-/// Makes so many VMs, by turns in each region, each at a moment of its own within `time`. Nobody waits for a machine: while a
-/// zone is taken over, others are asked for all the same.
+/// Creates VMs round-robin across the regions, each at a random moment within `time`. Clients do not wait for machines,
+/// so requests continue while a zone changes its node.
 pub(crate) fn make(
     load: &Load,
     vms: usize,
@@ -71,7 +72,7 @@ async fn live(load: &Load, name: &str, region: &VendorRegion, random: &mut fastr
     }
 }
 
-/// A VM that is placed in a zone of the region, and nowhere else. One on a spot machine is made anew when that is taken back.
+/// Returns the spec of a VM that fits only in this region. A spot VM is rebuilt when it is preempted.
 fn spec(region: &VendorRegion, spot: bool) -> v1::VmSpec {
     let host_labels = [("provider".to_owned(), region.vendor.to_owned())].into();
     v1::VmSpec {
@@ -111,7 +112,7 @@ async fn delete(load: &Load, process: &mut Process, name: &str) {
     act(load, process, "delete", name, delete).await;
 }
 
-/// Asks for something until it is accepted. The answer is whether it was.
+/// Retries a request until it is accepted or the timeout expires. Returns whether it was accepted.
 async fn act(
     load: &Load,
     process: &mut Process,
@@ -120,7 +121,7 @@ async fn act(
     ask: impl FnOnce(Option<v1::Mutation>) -> Ask,
 ) -> bool {
     let client = &load.patient;
-    // What is not even sent needs no line.
+    // A request that is never sent is not recorded.
     let Ok(mutation) = client.mutation().await else { return false };
     let ask = ask(mutation);
     let call = process.invoke(f, name, Value::Null);
@@ -139,13 +140,13 @@ async fn act(
     answer.is_ok()
 }
 
-/// Notes for which VMs machines are billed, when nothing is under way.
+/// Records the VMs for which machines are billed. Call it when the cluster is at rest.
 pub(crate) fn note_billed(load: &Load, cloud: &SimulatedCloud) {
     let mut process = load.history.process(MODEL);
     process.invoke("billed", "cloud", Value::Null).ok(json!(cloud.billed()));
 }
 
-/// Notes how many machines were rented for orders that had one.
+/// Records how many machines were rented for orders that already had one.
 pub(crate) fn note_doubled(load: &Load, cloud: &SimulatedCloud) {
     let mut process = load.history.process(MODEL);
     process.invoke("doubled", "cloud", Value::Null).ok(json!(cloud.doubled()));

@@ -1,4 +1,4 @@
-//! VMs that never start: what is kept in their labels is what clients write and read.
+//! VMs that never start. Their labels hold the values that clients read and write.
 
 use std::time::Duration;
 
@@ -14,7 +14,7 @@ use super::{HostKind, Way};
 pub(super) const IMAGE: &str = "none";
 const LABEL: &str = "value";
 
-/// How long it may take until a VM is there that is not to run.
+/// The timeout for creating a stopped VM.
 const MADE_WITHIN: Duration = Duration::from_secs(30);
 
 pub(super) async fn get(client: &Client, request: v1::GetVmRequest) -> Result<v1::Vm, Error> {
@@ -23,7 +23,7 @@ pub(super) async fn get(client: &Client, request: v1::GetVmRequest) -> Result<v1
     got.await
 }
 
-/// All VMs that pass a filter, by pages of so many.
+/// Lists all VMs that match a filter, page by page.
 pub(super) async fn list(
     client: &Client,
     page_size: u32,
@@ -44,13 +44,13 @@ pub(super) async fn list(
     }
 }
 
-/// The number that its label holds; 0 without one.
+/// Returns the number in the VM's label; 0 without one.
 pub(super) fn value(vm: &v1::Vm) -> u64 {
     let label = vm.spec.as_ref().and_then(|spec| spec.labels.get(LABEL)?.parse().ok());
     label.unwrap_or_default()
 }
 
-/// Makes a VM, and waits until nothing more happens to it: its etag changes by what is written alone.
+/// Creates a VM and waits for its operation, after which only writes change its etag.
 pub(super) async fn create(client: &Client, name: &str) -> Result<v1::Vm, Error> {
     let request = v1::CreateVmRequest {
         mutation: client.mutation().await?,
@@ -88,7 +88,7 @@ pub(super) async fn update(
     }
 }
 
-/// A VM that takes next to nothing.
+/// Returns a minimal spec with `value` in its label.
 pub(super) fn spec(value: u64) -> v1::VmSpec {
     v1::VmSpec {
         vcpus: 1,

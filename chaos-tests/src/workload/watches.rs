@@ -1,4 +1,4 @@
-//! Watchers, one of each node: what they are sent.
+//! The watch workload: one watcher on each node records the events that it receives.
 
 use std::{
     sync::{
@@ -19,21 +19,21 @@ use super::Load;
 
 pub(crate) const MODEL: &str = "watch";
 
-/// What comes within this time is one line of the history.
+/// Events within this time are recorded as one line of the history.
 const BATCH: Duration = Duration::from_secs(1);
-/// Before it is tried again what failed.
+/// The delay before a retry.
 const PAUSE: Duration = Duration::from_millis(100);
-/// How long a watcher that is to end may still be behind.
+/// How long a watcher may take to catch up at the end.
 const PATIENCE: Duration = Duration::from_secs(60);
 
-/// Watchers, and up to where they are to watch; 0 while nobody knows.
+/// The watchers, and the revision at which they stop; 0 until that is set.
 pub(crate) struct Watchers {
     tasks: JoinSet<Option<String>>,
     until: Arc<AtomicU64>,
 }
 
 impl Watchers {
-    /// One of each node, from this revision on.
+    /// Starts a watcher on each node, after the revision `since`.
     pub(crate) fn begin(load: &Load, since: u64) -> Watchers {
         let until = Arc::new(AtomicU64::new(0));
         let mut tasks = JoinSet::new();
@@ -43,7 +43,7 @@ impl Watchers {
         Watchers { tasks, until }
     }
 
-    /// Waits until all have come to this revision; who does not is named.
+    /// Waits until all watchers have reached this revision. Returns a message for each that does not.
     pub(crate) async fn end(mut self, at: u64) -> Vec<String> {
         self.until.store(at, Ordering::Relaxed);
         let mut behind = Vec::new();
@@ -70,7 +70,7 @@ async fn watch(load: Load, node: usize, since: u64, until: Arc<AtomicU64>) -> Op
                     event.changes.into_iter().map(|change| change.object).collect();
                 batch.push(json!([event.revision, objects]));
             }
-            // What comes next is gone.
+            // The next events have been compacted.
             Ok(None) => match newest(client).await {
                 Ok(now) => gap = Some(now),
                 Err(_) => tokio::time::sleep(PAUSE).await,
@@ -99,7 +99,7 @@ async fn watch(load: Load, node: usize, since: u64, until: Arc<AtomicU64>) -> Op
     }
 }
 
-/// What a watcher is sent, until it is told that what comes next is gone. It ends when nobody listens.
+/// Forwards a watch's events until they are compacted or the receiver is dropped.
 fn follow(client: Client, since: u64) -> mpsc::Receiver<v1::Event> {
     let (send, sent) = mpsc::channel(256);
     tokio::spawn(async move {

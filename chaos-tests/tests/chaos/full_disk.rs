@@ -1,5 +1,5 @@
-//! A node's disk fills up. Growth is refused in time; a disk that takes no more stops its node and
-//! nobody else, and nothing acknowledged is lost.
+//! A node's disk fills up. The cluster refuses new objects in time. A full disk stops only its own node, and no
+//! acknowledged write is lost.
 
 use std::time::{Duration, Instant};
 
@@ -28,7 +28,7 @@ async fn delete_project(client: &client::Client, name: &str) -> Result<(), clien
     gone.await.map(drop)
 }
 
-/// Waits until growth is refused, or is not any more.
+/// Waits until new objects are accepted (`possible`) or refused.
 async fn await_growth(client: &client::Client, possible: bool) {
     let begun = Instant::now();
     for n in 0.. {
@@ -57,7 +57,7 @@ async fn a_full_disk_stops_growth_and_then_its_node() {
     let client = trial.cluster.client().unwrap();
     make_project(&client, "before").await.unwrap();
 
-    // Nearly full: what grows is refused, what shrinks is done.
+    // Nearly full: creating is refused, and deleting works.
     let victim = trial.cluster.leader().await.unwrap().unwrap();
     trial.cluster.fill_disk(victim, 93).unwrap();
     await_growth(&client, false).await;
@@ -65,12 +65,12 @@ async fn a_full_disk_stops_growth_and_then_its_node() {
     trial.cluster.free_disk(victim).unwrap();
     await_growth(&client, true).await;
 
-    // Full at once, under load: the node cannot keep its log and stops; the others go on.
+    // Suddenly full, under load: the node cannot write its log and stops. The others continue.
     let writers = trial.counters.write(&client);
     tokio::time::sleep(Duration::from_secs(1)).await;
     trial.cluster.fill_disk(victim, 100).unwrap();
     let code = trial.cluster.await_end(victim).await.unwrap();
-    // Not 3: its data can be trusted.
+    // Not exit code 3: its data is intact.
     assert_eq!(code, Some(1), "{}", trial.cluster.log(victim));
     trial.cluster.kill(victim).unwrap();
     trial.await_progress(&[victim]).await.unwrap();
@@ -79,7 +79,7 @@ async fn a_full_disk_stops_growth_and_then_its_node() {
     assert!(!said.contains("panicked"), "{said}");
     drop(writers);
 
-    // With room again it comes back and has everything.
+    // With free space it restarts and has all writes.
     trial.cluster.free_disk(victim).unwrap();
     trial.recover(&[victim]).await.unwrap();
     assert!(trial.counters.acknowledged() > NODES as u64);

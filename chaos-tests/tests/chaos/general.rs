@@ -1,5 +1,5 @@
-//! The general run: faults of every kind, several at once, beside every workload. `CHAOS_SECONDS` says how
-//! long it is, `SEED` repeats its choices.
+//! The general run: all workloads under every kind of fault, several at a time. `CHAOS_SECONDS` sets its length, and
+//! `SEED` its seed.
 
 use std::{path::PathBuf, time::Duration};
 
@@ -7,7 +7,7 @@ use lab::InjectedBug;
 use novacron_chaos_tests::{Plan, Summary, is_possible, notices, run};
 use tokio::sync::Mutex;
 
-/// One run at a time: ten nodes would only time out.
+/// One run at a time: ten nodes on one machine would cause timeouts.
 static ONE: Mutex<()> = Mutex::const_new(());
 
 fn number(variable: &str) -> Option<u64> {
@@ -55,8 +55,8 @@ async fn nothing_breaks_whatever_befalls_it() {
     assert!(summary.is_good(), "seed {}: {summary}", summary.seed);
 }
 
-/// What is broken on purpose is noticed by the same run: `chaos-tests planted` has all, here are those that
-/// the simulator cannot notice, and the disk.
+/// The same run detects injected bugs. This test has those that the simulator cannot detect, and missing syncs;
+/// `chaos-tests planted` has all.
 #[tokio::test(flavor = "multi_thread")]
 async fn what_is_broken_is_noticed() {
     let bugs = [

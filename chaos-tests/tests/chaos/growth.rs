@@ -1,5 +1,5 @@
-//! A cluster of processes grows from three nodes to five and shrinks again while it is written to,
-//! its leader changes and is killed, and one request is sent again and again through every node.
+//! A cluster grows from three nodes to five and shrinks again under load. Meanwhile its leader changes and is killed,
+//! and one request is repeated through each of the first three nodes.
 
 use std::{
     sync::Arc,
@@ -15,7 +15,7 @@ use tokio::task::JoinSet;
 
 use crate::trial::{NODES, Trial};
 
-/// One request under one id, sent through some nodes over and over.
+/// Repeats one request with the same id through several nodes.
 struct Storm {
     senders: JoinSet<Vec<v1::Outcome>>,
     stop: Arc<tokio::sync::Notify>,
@@ -45,7 +45,7 @@ impl Storm {
         Storm { senders, stop }
     }
 
-    /// Every answer that came.
+    /// Stops, and returns all responses.
     async fn end(mut self) -> Vec<v1::Outcome> {
         let mut answers = Vec::new();
         while !self.senders.is_empty() {
@@ -59,7 +59,7 @@ impl Storm {
     }
 }
 
-/// Its answer, if a node gave one in time.
+/// Sends the request; `None` if no node responded in time.
 async fn send(client: &Client, request: v1::CreateProjectRequest) -> Option<v1::Outcome> {
     let sent = client.call(request, async |channel, request| {
         ProjectsClient::new(channel).create_project(request).await
@@ -71,14 +71,14 @@ async fn send(client: &Client, request: v1::CreateProjectRequest) -> Option<v1::
     }
 }
 
-/// Hands leadership to a node that does not have it.
+/// Transfers the leadership to another node.
 async fn hand_over(cluster: &Cluster) {
     let leader = cluster.leader().await.unwrap();
     let heir = (0..NODES).find(|node| Some(*node) != leader).unwrap();
     cluster.novacron(heir, &["cluster", "transfer-leader", &format!("n{}", heir + 1)]).unwrap();
 }
 
-/// Removes a node, once the leader hears of enough others: a new one needs a moment.
+/// Removes a node. Retries until the leader has reached enough others, which takes a new leader a moment.
 async fn remove(cluster: &Cluster, node: usize) {
     const PATIENCE: Duration = Duration::from_secs(30);
     let (name, begun) = (format!("n{}", node + 1), Instant::now());

@@ -1,5 +1,5 @@
-//! The power of nodes fails under full load: everything that was not synced is gone.
-//! `POWER_CUTS` says how many times (4), `SEED` repeats a run's choices.
+//! Cuts the power of nodes under full load, which loses all unsynced data. `POWER_CUTS` sets the number of cuts (4),
+//! and `SEED` the seed.
 
 use std::time::{Duration, Instant};
 
@@ -7,7 +7,7 @@ use lab::Storage;
 
 use crate::trial::{NODES, Trial, is_possible};
 
-/// Then another cluster begins: from one second of age to past a purge of its log.
+/// Then a new cluster starts, so that cuts hit clusters from one second old to after a purge of the log.
 const CUTS_PER_CLUSTER: u64 = 10;
 
 fn number(variable: &str) -> Option<u64> {
@@ -30,7 +30,7 @@ async fn nothing_acknowledged_is_lost() {
             trial = Some(Trial::start(Storage::Disk).await.unwrap());
         }
         let trial = trial.as_mut().unwrap();
-        // All at once in half of the cuts: then nobody else has what a disk has not.
+        // Half of the cuts hit all nodes, so that no peer can supply what a disk has lost.
         let victims = if cut % 2 == 0 { (0..NODES).collect() } else { vec![random.usize(..NODES)] };
         let load = Duration::from_millis(random.u64(200..2_000));
         let before = trial.counters.acknowledged();

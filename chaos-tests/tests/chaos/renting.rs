@@ -1,11 +1,11 @@
-//! Machines are rented while nodes die and answers get lost: the short form of `chaos-tests rent`. `SEED` repeats its choices.
+//! Rents machines while nodes are killed and responses are lost: a short `chaos-tests rent`. `SEED` sets the seed.
 
 use std::path::PathBuf;
 
 use lab::InjectedBug;
 use novacron_chaos_tests::{Rented, RentingPlan, notices, rent};
 
-/// Enough for each region to lose an answer, and for a node to die meanwhile.
+/// Enough for each region to lose a response, and for a node to be killed meanwhile.
 const VMS: usize = 20;
 
 async fn rent_with(bug: InjectedBug) -> Rented {
@@ -22,13 +22,13 @@ async fn rent_with(bug: InjectedBug) -> Rented {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn what_is_billed_is_what_vms_want() {
+async fn billed_machines_match_the_vms() {
     let rented = rent_with(InjectedBug::Nothing).await;
     assert!(rented.is_good(), "{rented}");
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_retry_without_a_look_is_noticed() {
+async fn blind_retry_of_a_launch_is_detected() {
     let bug = InjectedBug::RetryWithoutLooking;
     let rented = rent_with(bug).await;
     assert!(notices(bug, &rented.violations), "{rented}");

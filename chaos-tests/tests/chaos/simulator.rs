@@ -1,11 +1,11 @@
-//! The simulator: seeds that once found something are well, a seed repeats a run, and what is broken is
-//! noticed. Fresh seeds run beside all tests: `scripts/test`.
+//! Tests of the simulator: regression seeds pass, runs are deterministic, and injected bugs are detected.
+//! `scripts/test` also runs new seeds.
 
 use std::process::{Command, Stdio};
 
 use lab::InjectedBug;
 
-/// Seeds that once found something.
+/// Seeds that once found a bug.
 const KEPT: [u64; 4] = [1, 64_734_316_491_875, 64_734_316_491_954, 105_744_350_751_413];
 
 fn simulate(arguments: &[&str]) -> Command {
@@ -16,7 +16,7 @@ fn simulate(arguments: &[&str]) -> Command {
 }
 
 #[test]
-fn kept_seeds_are_well() {
+fn regression_seeds_pass() {
     let mut too_late = 0;
     for seed in KEPT {
         let output = simulate(&["--seed", &seed.to_string(), "--seconds", "8"]).output().unwrap();
@@ -24,12 +24,12 @@ fn kept_seeds_are_well() {
         assert!(output.status.success(), "{told}");
         too_late += usize::from(!told.contains(r#""forgotten":0,"#));
     }
-    // Not in each: where another node leads after the sleep, lease time has stood still.
+    // Not in every seed: if the leader changes after the suspend, lease time does not advance.
     assert!(too_late > 0, "no request was repeated after it was forgotten");
 }
 
-/// In two processes, at one time. Among a few seeds is one whose storm has all of it and leaves the clients enough
-/// to do.
+/// Runs a seed in two processes at once and compares the traces. It tries seeds until one has all main faults and
+/// enough operations.
 #[test]
 fn one_seed_is_one_run() {
     if let Err(why) = lab::stopped_clocks() {
@@ -62,7 +62,7 @@ fn one_seed_is_one_run() {
 #[test]
 fn what_is_broken_is_noticed() {
     for bug in InjectedBug::STORE {
-        // From where on seeds are tried: one that showed it was near.
+        // The first seed to try, chosen near one that has revealed the bug.
         let seed = if bug == InjectedBug::WallClockLeases { "9" } else { "1" };
         let bug = bug.to_string();
         let arguments = ["--seed", seed, "--count", "100", "--seconds", "12", "--break", &bug];

@@ -1,4 +1,4 @@
-//! A cluster on disks of its own, and what is written to it.
+//! A three-node cluster with counters as its workload.
 
 use std::{
     path::PathBuf,
@@ -10,7 +10,7 @@ use lab::{Cluster, ClusterOptions, Hosts, Storage, disks_are_possible};
 use novacron_chaos_tests::Counters;
 
 pub const NODES: usize = 3;
-/// So many writers keep every group commit full.
+/// Enough writers to keep every group commit full.
 const WRITERS: usize = 32;
 
 pub struct Trial {
@@ -30,8 +30,7 @@ impl Trial {
         Ok(Trial { cluster, counters })
     }
 
-    /// Writes for a while and cuts the victims' power. The answer is how many bytes were lost that
-    /// were not synced.
+    /// Writes for a while and cuts the victims' power. Returns how many unsynced bytes were lost.
     pub async fn cut(&mut self, victims: &[usize], load: Duration) -> Result<u64> {
         let client = self.cluster.client()?;
         let writers = self.counters.write(&client);
@@ -50,7 +49,7 @@ impl Trial {
         Ok(lost)
     }
 
-    /// Lets the victims come back, and looks whether every node has what was acknowledged.
+    /// Restarts the victims, and checks that every node has all acknowledged writes.
     pub async fn recover(&mut self, victims: &[usize]) -> Result<()> {
         for victim in victims {
             self.cluster.run(*victim)?;
@@ -68,7 +67,7 @@ impl Trial {
         Ok(())
     }
 
-    /// Waits until those that are left have gone on.
+    /// Waits until the remaining nodes have acknowledged more writes.
     pub async fn await_progress(&self, victims: &[usize]) -> Result<()> {
         const PATIENCE: Duration = Duration::from_secs(30);
         let (begun, before) = (Instant::now(), self.counters.acknowledged());

@@ -1,4 +1,4 @@
-//! What stands in for a cloud, and what it bills: asked by plain HTTP, without the proxy that has faults.
+//! A mock cloud, and what it bills. The test queries it by plain HTTP, bypassing the faulty proxy.
 
 use std::{
     env,
@@ -15,29 +15,29 @@ use super::{ec2, project::Project, proxy::Proxy, pve, vendor::Vendor};
 
 pub struct Cloud {
     pub vendor: &'static Vendor,
-    /// All requests of the cluster pass it.
+    /// All of the cluster's requests go through it.
     pub proxy: Arc<Proxy>,
-    /// What a cluster is told of it.
+    /// The endpoint that the cluster is given.
     pub endpoint: String,
     pub credentials: String,
-    /// Where it is without the proxy.
+    /// The mock's URL without the proxy.
     url: String,
     client: reqwest::Client,
-    /// Knows the addresses of Hetzner's servers.
+    /// Tracks the addresses of Hetzner's servers.
     project: Option<Arc<Project>>,
-    /// Things that cost money from the beginning.
+    /// The number of billed resources at the start.
     before: AtomicUsize,
 }
 
 impl Cloud {
-    /// Sets a proxy before it, if `scripts/clouds` has started it.
+    /// Puts a proxy in front of the mock; `None` unless `scripts/clouds` has started it.
     pub async fn open(vendor: &'static Vendor) -> Option<Cloud> {
         let variable = format!("CLOUDS_{}", vendor.name.to_uppercase());
         let there = env::var(&variable).ok()?;
         let file =
             |of: &str| std::fs::read_to_string(env::var(format!("{variable}_{of}")).unwrap());
         let (mut project, mut url) = (None, there.clone());
-        // What the stand-in lacks others have added to it.
+        // Wrappers add the features that some mocks lack.
         let upstream = match vendor.name {
             "aws" => ec2::before(there.clone()).await,
             "hetzner" => {
@@ -71,17 +71,17 @@ impl Cloud {
         Some(Cloud { vendor, proxy, endpoint, credentials, url, client, project, before })
     }
 
-    /// Notes what there is already.
+    /// Counts the resources that exist already.
     pub async fn begin(&self) {
         self.before.store(self.things().await, Ordering::Relaxed);
     }
 
-    /// A machine that was there at the beginning has become a VM, and will be deleted with it.
+    /// Records that an existing machine was adopted, and will be deleted with its VM.
     pub fn note_adoption(&self) {
         self.before.fetch_sub(1, Ordering::Relaxed);
     }
 
-    /// The VMs for which a machine is billed, one for each machine.
+    /// Returns the VM id of each billed machine, sorted.
     pub async fn billed(&self) -> Vec<String> {
         let tags = self.list(self.vendor.machines).await;
         let tags = tags.split("novacron-vm").skip(1);
@@ -92,7 +92,7 @@ impl Cloud {
         vms
     }
 
-    /// Whether nothing else costs money than at the beginning: no disk, network card or address.
+    /// Whether as many resources are billed as at the start: no disk, NIC or address has leaked.
     pub async fn is_as_before(&self) -> bool {
         self.things().await == self.before.load(Ordering::Relaxed)
     }
@@ -105,7 +105,7 @@ impl Cloud {
         count
     }
 
-    /// All pages of a list.
+    /// Fetches all pages of a list.
     async fn list(&self, what: &str) -> String {
         let (mut text, mut next) = (String::new(), Some(what.to_owned()));
         while let Some(what) = next {
@@ -125,7 +125,7 @@ impl Cloud {
         text
     }
 
-    /// Sends a request past the proxy: a path to read, or an action of EC2.
+    /// Sends a request that bypasses the proxy: a path to read, or an EC2 action.
     pub async fn ask(&self, what: &str) -> String {
         let request = match what.starts_with('/') {
             true => self.client.get(format!("{}{what}", self.url)),
@@ -139,7 +139,7 @@ impl Cloud {
             request.header("authorization", self.proxy.authorization()).send().await.unwrap();
         let (status, text) = (answer.status(), answer.text().await.unwrap());
         if status == StatusCode::NOT_FOUND {
-            // Azure makes the group with the first machine.
+            // On Azure, the resource group is created with the first machine.
             return String::new();
         }
         assert!(status.is_success(), "{} answers {what} with {status}: {text}", self.vendor.name);

@@ -1,7 +1,7 @@
-//! 200 VMs are rented from five clouds at once, through the drivers for them: `make five-clouds`.
+//! Rents 200 VMs from five clouds at once, through their real drivers: `make five-clouds`.
 //!
-//! The cluster consists of real processes. Programs on this machine stand in for AWS, Azure, Google, Hetzner and Proxmox VE.
-//! Before each is a proxy of the test, where every fault occurs that a cloud has, and which gives the responses in `scene`.
+//! The cluster consists of real processes. Mocks on this machine replace AWS, Azure, Google, Hetzner and Proxmox VE. A
+//! proxy in front of each injects every kind of cloud fault, and gives the responses in `scene`.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test that cannot go on fails")]
 #![allow(clippy::print_stdout, reason = "it takes minutes, and says how far it is")]
 
@@ -24,14 +24,14 @@ use cloud::Cloud;
 use run::Run;
 use vendor::VENDORS;
 
-/// How often each cloud gets new VMs, and how many: 200 in all.
+/// The number of waves, and of VMs for each cloud in a wave: 200 in all.
 const WAVES: usize = 10;
 const VMS: usize = 4;
-/// From one wave to the next.
+/// The interval between waves.
 const PAUSE: Duration = Duration::from_secs(3);
 
 #[tokio::test(flavor = "multi_thread")]
-async fn what_five_clouds_bill_is_what_is_wanted() {
+async fn five_clouds_bill_exactly_the_desired_machines() {
     let mut clouds = Vec::new();
     for vendor in &VENDORS {
         let Some(cloud) = Cloud::open(vendor).await else {
@@ -49,7 +49,7 @@ async fn what_five_clouds_bill_is_what_is_wanted() {
     run.misbehave().await;
     for wave in 0..WAVES {
         run.make(wave);
-        // Now and then one whose machine is being made, and two whose machines run.
+        // Delete two running VMs and, in every other wave, one whose machine is still being created.
         if wave % 2 == 1 {
             run.delete(wave, wave % VMS);
         }

@@ -1,4 +1,4 @@
-//! What stands before a cloud: it passes requests on, and now and then one meets with a fault.
+//! A proxy in front of a mock cloud. It forwards requests, and injects faults into some.
 
 use std::{
     collections::{BTreeMap, VecDeque},
@@ -21,23 +21,23 @@ use super::{
     vendor::{Asks, Refusal, Vendor},
 };
 
-/// What may befall a request.
+/// A fault of a request.
 #[derive(Clone, Copy, Debug)]
 pub enum Fault {
-    /// It is carried out, and its answer is lost.
+    /// The request takes effect, but its response is lost.
     LoseAnswer,
-    /// It is not carried out: something breaks.
+    /// The request fails with 503 and has no effect.
     Break,
-    /// The same, and a web page answers.
+    /// The request has no effect, and the response is an HTML page.
     Page,
     Refuse(Refusal),
-    /// For some seconds lists are as they were.
+    /// Lists are stale for some seconds.
     Late,
-    /// The list ends after its first page, or in the middle where it has no pages.
+    /// The list is truncated after its first page, or in the middle if it has no pages.
     Cut,
 }
 
-/// What each cloud goes through.
+/// The faults that each cloud gets.
 const FAULTS: [(Asks, Fault); 14] = [
     (Asks::Machine, Fault::LoseAnswer),
     (Asks::Change, Fault::LoseAnswer),
@@ -54,16 +54,16 @@ const FAULTS: [(Asks, Fault); 14] = [
     (Asks::Change, Fault::Refuse(Refusal::Expired)),
     (Asks::Machine, Fault::LoseAnswer),
 ];
-/// One of so many requests meets with a fault: with more, drivers would leave the cloud alone for half a minute.
+/// One request in this many gets a fault. With more, the drivers' circuit breakers would open for 30 s.
 const EVERY: usize = 4;
-/// How long lists are late.
+/// How long lists are stale.
 const LATE: Duration = Duration::from_secs(5);
 
 pub struct Proxy {
     vendor: &'static Vendor,
     upstream: String,
     pub url: String,
-    /// Its rules come before the faults.
+    /// Its rules take precedence over the faults.
     pub script: Script,
     client: reqwest::Client,
     seen: Mutex<Seen>,
@@ -72,12 +72,12 @@ pub struct Proxy {
 #[derive(Default)]
 struct Seen {
     faults: VecDeque<(Asks, Fault)>,
-    /// Requests that were about a machine, a change, a list.
+    /// The numbers of requests to create a machine, to change something, and to list.
     counts: [usize; 3],
-    /// The last answer to each request for a list.
+    /// The last response to each list request.
     lists: BTreeMap<String, Answer>,
     late: Option<Instant>,
-    /// What a driver has shown last, and was accepted.
+    /// The last `Authorization` header that the cloud accepted.
     authorization: String,
 }
 
@@ -94,14 +94,14 @@ impl IntoResponse for Answer {
     }
 }
 
-/// An answer that breaks off after this.
+/// Returns a response that breaks off after this text.
 fn broken(text: String) -> Response {
     let parts = [Ok(text), Err(io::Error::other("the test cuts it"))];
     Body::from_stream(futures_util::stream::iter(parts)).into_response()
 }
 
 impl Proxy {
-    /// Listens before the cloud at `upstream`.
+    /// Starts a proxy for the cloud at `upstream`.
     pub async fn before(vendor: &'static Vendor, upstream: String) -> Arc<Proxy> {
         let _ = rustls::crypto::ring::default_provider().install_default();
         let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
@@ -118,14 +118,14 @@ impl Proxy {
         self.seen.lock().unwrap()
     }
 
-    /// Has the cloud go through every fault, beginning with the one of this number.
+    /// Schedules all faults, beginning with the one at this index.
     pub fn misbehave(&self, first: usize) {
         let mut faults = VecDeque::from(FAULTS);
         faults.rotate_left(first);
         self.seen().faults = faults;
     }
 
-    /// The faults that are still to come.
+    /// Returns the faults that have not been injected yet.
     pub fn spared(&self) -> Vec<(Asks, Fault)> {
         self.seen().faults.iter().copied().collect()
     }
@@ -134,7 +134,7 @@ impl Proxy {
         self.seen().authorization.clone()
     }
 
-    /// The fault that a request meets with.
+    /// Returns the fault to inject into a request, if any.
     fn fault(&self, asks: Option<Asks>) -> Option<Fault> {
         let mut seen = self.seen();
         let asks = asks?;

@@ -1,4 +1,4 @@
-//! A cluster that rents from all clouds, used with the commands that people use.
+//! A cluster that rents from all clouds, driven through the CLI.
 
 use std::{
     path::PathBuf,
@@ -15,19 +15,18 @@ use super::{
 };
 
 const NODES: usize = 3;
-/// Between two looks.
+/// The polling interval.
 const LOOK: Duration = Duration::from_secs(2);
-/// How long it may take until everything is as it is to be. A machine that may turn up is looked for for a minute.
+/// How long the cluster may take to converge. Drivers wait a minute for a machine that may still appear.
 const CALM: Duration = Duration::from_secs(240);
-/// What VMs boot from.
 const IMAGE: &str = "tiny";
 
 pub struct Run {
     cluster: Cluster,
     pub clouds: Vec<Cloud>,
-    /// What commands read.
+    /// The input files for commands.
     files: tempfile::TempDir,
-    /// Where the nodes' logs are kept if something is wrong.
+    /// Where the nodes' logs are saved on failure.
     out: PathBuf,
     begun: Instant,
 }
@@ -38,7 +37,7 @@ impl Run {
         let programs = test.ancestors().nth(2).unwrap().to_owned();
         let out = programs.join("chaos/clouds");
         let options = ClusterOptions {
-            // So the logs say why each request to a cloud has failed.
+            // At this level the logs explain each failed request to a cloud.
             json_log: Some("info,novacron_actors::host=debug"),
             ..ClusterOptions::new(NODES, Hosts::Simulated, programs)
         };
@@ -63,7 +62,7 @@ impl Run {
         println!("{:3.0?} {what}", self.begun.elapsed());
     }
 
-    /// Writes a file, and tells its name.
+    /// Writes a file, and returns its path.
     fn write(&self, name: &str, text: &str) -> String {
         let file = self.files.path().join(name);
         std::fs::write(&file, text).unwrap();
@@ -102,7 +101,7 @@ impl Run {
         self.say("there are offers everywhere");
     }
 
-    /// Has each cloud go through every fault, each in another order.
+    /// Schedules all faults at each cloud, in a different order.
     pub async fn misbehave(&self) {
         for (number, cloud) in self.clouds.iter().enumerate() {
             cloud.begin().await;
@@ -110,7 +109,7 @@ impl Run {
         }
     }
 
-    /// Makes a wave of VMs. Each can run at one of the clouds only.
+    /// Creates a wave of VMs. Each can run at only one of the clouds.
     pub fn make(&self, wave: usize) {
         let names = VENDORS.iter().map(|vendor| vendor.name);
         let all = names.flat_map(|cloud| (0..VMS).map(move |number| (cloud, number)));
@@ -183,7 +182,7 @@ impl Run {
         updated.map(drop).map_err(|error| format!("{error:#}"))
     }
 
-    /// Waits until everything is as it is to be.
+    /// Waits until the billed machines match the VMs, and all VMs run.
     pub async fn settle(&self, so: &str) {
         let (begun, mut told) = (Instant::now(), Vec::new());
         loop {
@@ -208,7 +207,7 @@ impl Run {
         }
     }
 
-    /// Nodes delete a machine that was rented twice, so none is left of them; but they log it.
+    /// Checks the logs for duplicate machines: nodes delete those, so the clouds do not show them.
     pub fn expect_no_twins(&self) {
         if self.was_logged("two machines were rented") {
             self.fail("a machine was rented twice");
@@ -225,7 +224,7 @@ impl Run {
         (0..NODES).any(|node| self.cluster.log(node).contains(text))
     }
 
-    /// Keeps the nodes' logs, and ends the test.
+    /// Saves the nodes' logs, and fails the test.
     pub fn fail(&self, why: &str) -> ! {
         let vms = self.cluster.novacron(0, &["vm", "list", "--output", "wide"]);
         println!("{}", vms.unwrap_or_default());

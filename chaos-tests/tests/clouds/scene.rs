@@ -1,5 +1,5 @@
-//! Responses that users of the real clouds have reported, each with what must become of the VM that meets it. A scene ends only
-//! when its response was given. The other VMs keep running meanwhile.
+//! Scenarios with responses that users of the real clouds have reported, each with the expected outcome for a VM. A
+//! scenario ends only once its response was given. The other VMs keep running meanwhile.
 
 pub mod aws;
 mod credentials;
@@ -19,7 +19,7 @@ pub use credentials::refused_for_long;
 const TIMEOUT: Duration = Duration::from_secs(300);
 const POLL_INTERVAL: Duration = Duration::from_secs(3);
 
-/// Plays the scenes that can overlap.
+/// Runs the scenarios that can overlap.
 pub async fn play(run: &Run) {
     tokio::join!(
         credentials::refused_once(run),
@@ -31,7 +31,7 @@ pub async fn play(run: &Run) {
     );
 }
 
-/// A VM that a scene is about.
+/// The VM of a scenario.
 struct Vm<'a> {
     run: &'a Run,
     cloud: &'a Cloud,
@@ -44,7 +44,7 @@ impl<'a> Vm<'a> {
         Vm { run, cloud: run.cloud(cloud), name: format!("{cloud}-{name}") }
     }
 
-    /// How its machine's name begins.
+    /// Returns the prefix of its machine's name.
     fn machine_name(&self) -> String {
         format!("{}-", self.name)
     }
@@ -82,7 +82,7 @@ impl<'a> Vm<'a> {
         until(self.run, &format!("{} meets {what}", self.name), async || rule.count() > 0).await;
     }
 
-    /// Expects it to fail with this reason and to cost nothing then. A start must give it a machine.
+    /// Expects the VM to fail with this reason and without a billed machine, and then to start.
     async fn fails_and_recovers(&self, reason: &str) {
         let failed = self.reaches("failed").await;
         assert!(failed["message"].as_str().unwrap().contains(reason), "{reason}: {failed}");

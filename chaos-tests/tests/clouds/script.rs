@@ -1,4 +1,4 @@
-//! Rules by which a proxy gives chosen requests a response that the stand-in behind it does not have.
+//! Rules by which a proxy gives chosen requests a response that its mock cannot produce.
 
 use std::{
     sync::{Arc, Mutex, Weak},

@@ -1,5 +1,5 @@
-//! What tests must know of each kind of cloud: how a cluster is told of it, how to tell its requests apart, how it refuses, and
-//! where it says what it bills.
+//! The details of each kind of cloud: its settings, how to classify its requests, its error responses, and how to list
+//! what it bills.
 
 /// A kind of cloud.
 #[derive(Debug)]
@@ -7,31 +7,30 @@ pub struct Vendor {
     /// The kind, which is also the provider's name here.
     pub name: &'static str,
     pub region: &'static str,
-    /// What VMs boot from there.
+    /// The image's id in this cloud.
     pub image: &'static str,
-    /// Method and part of the request that makes a machine.
+    /// The method and a part of the request that creates a machine.
     pub makes: (&'static str, &'static str),
-    /// Parts of the requests that list machines and what belongs to them.
+    /// Parts of the requests that list machines and their resources.
     lists: &'static [&'static str],
-    /// What the cloud calls the way to a list's next page, if lists have pages.
+    /// The field that links to a list's next page, if lists have pages.
     pub next_page: Option<&'static str>,
     /// The template of a refusal, with `CODE` and `MESSAGE` in it.
     refusal: &'static str,
-    /// Status and code, if the answer has a body, when there are too many requests, the quota is used up, there is no machine left, and the credentials
-    /// have expired.
+    /// The status and error code for each `Refusal`. With an empty code, the response has no body.
     codes: [(u16, &'static str); 4],
-    /// Where a request names the machine type, and the one that the stand-in has no room for. It then fails as the cloud does:
-    /// later, and with something left of the machine.
+    /// The JSON pointer to a request's machine type, and a type for which the mock has no capacity. The mock then fails
+    /// as the real cloud does: later, and with leftover resources.
     pub full: Option<(&'static str, &'static str)>,
-    /// How to ask for the machines that are billed.
+    /// The request that lists the billed machines.
     pub machines: &'static str,
-    /// How to ask for what else costs money.
+    /// The requests that list other billed resources.
     pub parts: &'static [&'static str],
-    /// What such an answer has once for each thing.
+    /// A string that occurs once for each resource in their responses.
     pub thing: &'static str,
 }
 
-/// What a request is about.
+/// The kind of a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Asks {
     Machine,
@@ -57,7 +56,7 @@ pub static VENDORS: [Vendor; 5] = [
     Vendor {
         name: "aws",
         region: "eu-central-1",
-        // It is one of moto's.
+        // An image that moto has.
         image: "ami-12c6146b",
         makes: ("POST", "Action=RunInstances&"),
         lists: &["MaxResults="],
@@ -72,7 +71,7 @@ pub static VENDORS: [Vendor; 5] = [
         full: None,
         machines: "Action=DescribeInstances&Filter.1.Name=instance-state-name&Filter.1.Value.1=pending&Filter.1.Value.2=running\
                    &Filter.1.Value.3=stopping&Filter.1.Value.4=stopped",
-        // moto keeps the network cards of machines that have ended, and EC2 does not.
+        // NICs are not listed: unlike EC2, moto keeps those of terminated machines.
         parts: &["Action=DescribeVolumes", "Action=DescribeAddresses"],
         thing: "<item>",
     },
@@ -149,7 +148,7 @@ pub static VENDORS: [Vendor; 5] = [
         lists: &["/cluster/resources ", "/qemu "],
         next_page: None,
         refusal: EXTJS,
-        // It counts no requests, but what stands before it may. It refuses a token without a body.
+        // Proxmox VE has no rate limit, but a proxy in front of it may. Its refusal of a token has no body.
         codes: [
             (429, ""),
             (200, "disk quota exceeded"),
@@ -168,7 +167,7 @@ pub static VENDORS: [Vendor; 5] = [
 ];
 
 impl Vendor {
-    /// What a request is about, if it changes or lists something. `line` has its method, path and body.
+    /// Classifies a request that changes or lists something. `line` has its method, path and body.
     pub fn asks(&self, line: &str) -> Option<Asks> {
         const READS: [&str; 4] = ["GET ", "/token ", "Action=Describe", "Action=Get"];
         let has = |part: &&str| line.contains(part);
@@ -181,7 +180,7 @@ impl Vendor {
         }
     }
 
-    /// Status and body with which it refuses something.
+    /// Returns the status and body of a refusal.
     pub fn refuse(&self, why: Refusal) -> (u16, String) {
         match self.codes[why as usize] {
             (status, "") => (status, String::new()),

@@ -1,4 +1,4 @@
-//! Machines that EC2 ends or stops for reasons of its own, restarts, spot prices and profiles.
+//! Scenarios for AWS: machines that EC2 terminates or stops by itself, restarts, spot prices and profiles.
 
 use std::sync::{Arc, OnceLock};
 
@@ -83,7 +83,8 @@ pub async fn ended_at_launch(run: &Run) {
     future::join_all(scenes).await;
 }
 
-/// A reboot keeps the machine. When EC2 retires its hardware it is started again, also if the zone is full at first.
+/// A reboot keeps the machine. When EC2 retires its hardware, the machine is restarted, even if the zone is full at
+/// first.
 pub async fn stopped_and_restarted(run: &Run) {
     let vm = Vm::new(run, "aws", "retired");
     vm.create();

@@ -6,7 +6,7 @@ use crate::{run::Run, script::Action};
 pub async fn resized_and_reset(run: &Run) {
     let vm = Vm::new(run, "hetzner", "resized");
     let script = &vm.cloud.proxy.script;
-    // The stand-in has one price for all types.
+    // The mock has one price for all types.
     run.novacron(&["price", "set", "hetzner/eu-central/small", "0.005/h"]);
     vm.create();
     let before = vm.reaches("running").await;
