@@ -1,4 +1,4 @@
-//! A simulated host apart from its node: a process of its own, whose instances outlive it and the node.
+//! A simulated host in its own process. Its instances survive both that process and the node.
 
 use std::{
     net::SocketAddr,
@@ -9,17 +9,17 @@ use std::{
 use anyhow::{Context, Result};
 use drivers::simulator;
 
-/// The port where guests come from other hosts.
+/// The port for incoming migrations.
 const GUESTS_PORT: u16 = 7300;
 
 pub(crate) struct Apart {
     program: PathBuf,
     pub(crate) state: PathBuf,
-    /// On the node's disk: it loses its power with that.
+    /// On the node's disk, so that a power cut affects it too.
     durable: PathBuf,
     guests: SocketAddr,
     guard: PathBuf,
-    /// The one that was started here. The node starts others.
+    /// The driver that the lab started. The node starts any later ones.
     process: Option<Child>,
 }
 
@@ -35,7 +35,7 @@ impl Apart {
         }
     }
 
-    /// What a cluster.toml says of the host.
+    /// Returns the host's settings for cluster.toml.
     pub(crate) fn text(&self) -> String {
         format!(
             "driver = \"libvirt\"\nprogram = \"{}\"\nstate_directory = \"{}\"\nuri = \"{}\"\n\
@@ -56,7 +56,7 @@ impl Apart {
         format!("simulator:{}", self.guests)
     }
 
-    /// Starts it, by a command that runs on the host, as its node would.
+    /// Starts the driver as its node would. `command` runs a program on the host.
     pub(crate) fn start(&mut self, command: impl FnOnce(&Path) -> Command) -> Result<()> {
         std::fs::create_dir_all(&self.state)?;
         let log = self.state.join("driver.log");
@@ -69,7 +69,7 @@ impl Apart {
         command.arg("--guard").arg(&self.guard);
         command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(log);
         if let Some(mut before) = self.process.take() {
-            // It has ended, or is about to: there would be no need for another one.
+            // The previous driver has exited or is exiting, or no new one would be needed.
             before.kill()?;
             before.wait()?;
         }

@@ -1,5 +1,5 @@
-//! Ends what a lab that was killed has left behind: only what lies in a lab's own directory and only
-//! when its owner is gone.
+//! Cleans up after a lab that was killed. It touches only what belongs to a lab's directory, and only if the owning
+//! process has exited.
 
 use std::{
     ffi::OsStr,
@@ -12,11 +12,10 @@ use rustix::process::{Pid, Signal, kill_process};
 
 use crate::fault::cgroup;
 
-/// The file in a lab's directory that names the process it belongs to.
+/// The file in a lab's directory with the pid of its owner.
 pub(crate) const OWNER: &str = "lab.pid";
 
-/// Ends the processes of labs whose owner is gone and removes their directories; the answer is how
-/// many were ended.
+/// Kills the processes of abandoned labs and removes their directories. Returns the number of processes.
 #[must_use]
 pub fn sweep() -> usize {
     let labs = std::fs::read_dir("/tmp").into_iter().flatten().flatten();
@@ -28,9 +27,9 @@ pub fn sweep() -> usize {
             let _ = kill_process(*pid, Signal::KILL);
         }
         for mount in mounts_of(&lab) {
-            // Who waits for a frozen disk does not end.
+            // A process that is blocked on a frozen disk cannot exit.
             let _ = Command::new("fsfreeze").arg("-u").arg(&mount).status();
-            // Lazily: the processes may not have ended yet.
+            // Unmount lazily: the processes may not have exited yet.
             let _ = Command::new("umount").arg("--lazy").arg(mount).status();
         }
         let _ = std::fs::remove_dir_all(&lab);
@@ -44,7 +43,7 @@ fn is_abandoned(path: &Path) -> bool {
     !Path::new("/proc").join(owner.trim()).exists()
 }
 
-/// Processes that were started with a path in the lab among their arguments, or run in it.
+/// Returns the processes whose arguments, working directory or mounts refer to the lab.
 fn processes_of(lab: &Path) -> Vec<Pid> {
     let entries = std::fs::read_dir("/proc").into_iter().flatten().flatten();
     let pids = entries.filter_map(|entry| entry.file_name().to_str()?.parse::<i32>().ok());
@@ -61,8 +60,8 @@ fn processes_of(lab: &Path) -> Vec<Pid> {
     ours.filter_map(Pid::from_raw).collect()
 }
 
-/// Whether a line of a process' mounts shows that it lives in a hypervisor's namespace of the lab.
-/// Its disks do not tell: every process of the machine sees them.
+/// Whether a line of a process's mountinfo shows that it is in the namespace of one of the lab's hypervisors. The lab's
+/// disks prove nothing, since every process sees them.
 fn is_hypervisor_of(mount: &str, lab: &Path) -> bool {
     let mut fields = mount.split(' ').skip(3);
     let (source, target) = (fields.next().unwrap_or_default(), fields.next().unwrap_or_default());
@@ -77,7 +76,7 @@ fn mounts_of(lab: &Path) -> Vec<PathBuf> {
     let mounts = std::fs::read_to_string("/proc/self/mounts").unwrap_or_default();
     let points = mounts.lines().filter_map(|line| line.split(' ').nth(1)).map(PathBuf::from);
     let mut ours: Vec<PathBuf> = points.filter(|point| point.starts_with(lab)).collect();
-    // What is mounted in another comes before that.
+    // Unmount nested mounts first.
     ours.reverse();
     ours
 }

@@ -39,23 +39,23 @@ use options::{ClusterOptions, Fencing, Hosts, Storage};
 /// A running cluster.
 pub struct Cluster {
     pub(crate) options: ClusterOptions,
-    // Before the network: they run in it.
+    // Dropped before the network, in which they run.
     pub(crate) nodes: Vec<Node>,
     pub(crate) network: Option<Network>,
-    /// What a client on this machine needs.
+    /// The access for clients on this machine.
     pub access: Access,
-    // Last: what runs is found by its files, and ended before they go.
+    // Dropped last: the files are needed to find and stop the processes.
     pub(crate) root: Root,
 }
 
-/// Where all hosts of a network of one's own reach a collector of traces.
+/// The address at which all hosts on a lab's network reach a trace collector.
 pub const COLLECTOR: SocketAddr = SocketAddr::new(std::net::IpAddr::V4(BRIDGE), 4317);
 
 /// Ports of nodes that have an address of their own.
 const PEER_PORT: u16 = 7201;
 const API_PORT: u16 = 7200;
 
-/// What operator commands need: on the cluster's hosts, and on this machine.
+/// The access files for commands on the cluster's hosts, and on this machine.
 const INSIDE: &str = "inside.json";
 const ACCESS: &str = "access.json";
 
@@ -63,10 +63,10 @@ const ACCESS: &str = "access.json";
 pub(crate) const PATIENCE: Duration = Duration::from_secs(60);
 
 impl Cluster {
-    /// Sets a cluster up and starts it. `tell` hears of each step.
+    /// Sets up and starts a cluster. `tell` receives progress messages.
     ///
     /// # Errors
-    /// When a step fails; what was started is ended again.
+    /// If a step fails. The processes started so far are stopped.
     pub async fn start(options: ClusterOptions, mut tell: impl FnMut(&str)) -> Result<Cluster> {
         ensure!(!options.real_too || options.hosts == Hosts::Apart, "only beside hosts apart");
         if options.real_too || options.hosts == Hosts::Real {
@@ -79,7 +79,7 @@ impl Cluster {
         }
         let mut root = Root::make(&options.programs)?;
         if options.real_too {
-            // What guests boot from lies on the nodes' disks.
+            // The hypervisors must see the nodes' disks, which have the images.
             root.share()?;
         }
         let access = Access {
@@ -135,10 +135,10 @@ impl Cluster {
         Ok(cluster)
     }
 
-    /// Lets one more node join; the answer is its number. Clients that exist do not know it.
+    /// Adds a node and returns its number. Existing clients do not know it.
     ///
     /// # Errors
-    /// When the hosts have a network of their own, or it cannot join.
+    /// If the hosts have their own network, or the node cannot join.
     pub async fn grow(&mut self) -> Result<usize> {
         ensure!(self.network.is_none(), "the network has no place for one more host");
         let number = self.nodes.len();
@@ -152,13 +152,13 @@ impl Cluster {
         Ok(number)
     }
 
-    /// Makes a node's place. The answer is its API's address, as its host's network has it.
+    /// Prepares a node's directory, host and configuration. Returns its API address on the hosts' network.
     fn add(&mut self, number: usize) -> Result<SocketAddr> {
         let directory = self.root.path().join(format!("n{}", number + 1));
         std::fs::create_dir_all(&directory)?;
         let programs = self.options.programs.clone();
         let space = self.network.as_ref().map(|network| network.space(number));
-        // The extra node has no host, but a place on the hosts' network.
+        // The extra node has no host, but it has an address on the hosts' network.
         let extra_node = self.options.extra_node && number == self.options.nodes;
         let hosts = if extra_node { Hosts::Bridged } else { self.options.hosts };
         let real = hosts == Hosts::Real;
@@ -245,10 +245,10 @@ impl Cluster {
         Ok(api)
     }
 
-    /// Has the commands that run on the cluster's hosts use another access.
+    /// Replaces the access file for commands that run on the cluster's hosts.
     ///
     /// # Errors
-    /// When its file cannot be written.
+    /// If the file cannot be written.
     pub fn write_access(&self, access: &Access) -> Result<()> {
         self.write(INSIDE, access)
     }
@@ -258,15 +258,15 @@ impl Cluster {
         Ok(std::fs::write(self.root.path().join(file), text)?)
     }
 
-    /// Runs a command of `novacron` on a node's host and in its directory, to its end.
+    /// Runs `novacron` on a node's host and in its directory. Returns its standard output.
     ///
     /// # Errors
-    /// With what it said, when it fails.
+    /// If the command fails. The error has its standard error.
     pub fn novacron(&self, node: usize, arguments: &[&str]) -> Result<String> {
         self.novacron_for(None, node, arguments)
     }
 
-    /// The same, as a part of a trace, a `traceparent`.
+    /// Like [`Cluster::novacron`], with a `traceparent`.
     ///
     /// # Errors
     /// As [`Cluster::novacron`].
@@ -287,15 +287,15 @@ impl Cluster {
         Ok(String::from_utf8_lossy(&output.stdout).into_owned())
     }
 
-    /// Listens at [`COLLECTOR`], where traces are told with [`ClusterOptions::traces`].
+    /// Listens at [`COLLECTOR`], for traces that are enabled with [`ClusterOptions::traces`].
     ///
     /// # Errors
-    /// When the cluster has no network of its own.
+    /// If the cluster has no network of its own.
     pub fn collector(&self) -> Result<TcpListener> {
         self.network.as_ref().context("it has no network of its own")?.listen(COLLECTOR.port())
     }
 
-    /// A program of the system on a node's host: in its network.
+    /// Returns a command that runs a system program in a host's network namespace.
     #[must_use]
     pub fn on_host(&self, node: usize, program: &str) -> Command {
         let mut command = self.nodes[node].command(program);
@@ -303,25 +303,25 @@ impl Cluster {
         command
     }
 
-    /// The file that operator commands take.
+    /// Returns the path of the access file for this machine.
     #[must_use]
     pub fn access_file(&self) -> PathBuf {
         self.root.path().join(ACCESS)
     }
 
-    /// What `novacron init` wrote into a file of a node's.
+    /// Reads an access file that `novacron init` wrote in a node's directory.
     ///
     /// # Errors
-    /// When it is not there.
+    /// If it is missing or invalid.
     pub fn access_of(&self, node: usize, file: &str) -> Result<Access> {
         let text = std::fs::read_to_string(self.nodes[node].directory.join(file))?;
         Ok(serde_json::from_str(&text)?)
     }
 
-    /// A copy of a node's file in which one bit is not as it was; the answer is its name.
+    /// Copies a node's file with one bit flipped. Returns the copy's name.
     ///
     /// # Errors
-    /// When it cannot be read or written.
+    /// If the file cannot be read or written.
     pub fn bend(&self, node: usize, file: &str) -> Result<String> {
         let directory = &self.nodes[node].directory;
         let mut bytes = std::fs::read(directory.join(file))?;
@@ -335,18 +335,18 @@ impl Cluster {
     /// Starts a node's process.
     ///
     /// # Errors
-    /// When it cannot be started.
+    /// If it cannot be started.
     pub fn run(&mut self, node: usize) -> Result<()> {
         let environment = self.options.bug.environment();
         self.nodes[node].run_apart(environment)?;
         self.nodes[node].run(environment)
     }
 
-    /// Has a node begin again from a backup, as when all machines are lost. The others are ended. The answer is a
-    /// client of the new cluster.
+    /// Kills all nodes and restores a backup on one, as if all machines were lost. Returns a client for the new
+    /// cluster.
     ///
     /// # Errors
-    /// When it cannot, or is not ready in time.
+    /// If the restore fails, or the node is not ready in time.
     pub async fn begin_again(&mut self, node: usize, backup: &Path) -> Result<Client> {
         const FILE: &str = "again.json";
         for node in 0..self.nodes.len() {
@@ -363,22 +363,21 @@ impl Cluster {
         self.client_with(vec![self.access.endpoints[node].clone()], PATIENCE)
     }
 
-    /// Empties a node's data directory, as a new disk does.
+    /// Empties a node's data directory, as if its disk were replaced.
     ///
     /// # Errors
-    /// When it cannot be emptied.
+    /// If it cannot be emptied.
     pub fn wipe(&self, node: usize) -> Result<()> {
         std::fs::remove_dir_all(self.nodes[node].data())?;
         self.nodes[node].make_data()
     }
 }
 
-/// An address that nobody listens on, and that this process has not handed out before: a node that is not started yet,
-/// or was killed, keeps its own. It is below the ports that the kernel hands out: one of those could be somebody's
-/// before the node listens.
+/// Returns a free loopback address that this process has not returned before, so that a stopped node keeps its own. The
+/// port is below the ephemeral range, where another socket could take it before the node listens.
 ///
 /// # Errors
-/// When none is found.
+/// If no free port is found.
 pub fn free_address() -> Result<SocketAddr> {
     const TRIES: usize = 64;
     const PORTS: Range<u16> = 10_240..32_768;

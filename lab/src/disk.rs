@@ -1,4 +1,4 @@
-//! A disk of a node's own, whose power can be cut: a file with an ext4 in it, mounted.
+//! A node's own disk, whose power can be cut: an ext4 image on a loop mount.
 
 use std::{
     fs::File,
@@ -16,10 +16,10 @@ use rustix::{
 
 use crate::programs;
 
-/// Why this machine cannot have such disks, if it cannot.
+/// Checks that this machine supports such disks.
 ///
 /// # Errors
-/// The reason in a sentence.
+/// If it does not, with the reason.
 pub fn is_possible() -> Result<(), String> {
     if !rustix::process::geteuid().is_root() {
         return Err("disks of one's own need root, to mount them".to_owned());
@@ -38,20 +38,20 @@ pub(crate) struct Disk {
 
 const BYTES: u64 = 1 << 30;
 
-/// How long it may take until nobody uses it any more.
+/// The timeout for the disk to become unused.
 const PATIENCE: Duration = Duration::from_secs(60);
 
-/// Written until the power is gone and never synced; a disk that has all of it was not cut.
+/// A file that is written without a sync until the power is cut. If all of it survives, the cut did not work.
 const WITNESS: &str = "witness";
 
-/// What fills a disk.
+/// The file that fills a disk.
 const BALLAST: &str = "ballast";
 
 impl Disk {
-    /// Makes a disk and mounts it on a new directory.
+    /// Creates a disk and mounts it on a new directory.
     pub(crate) fn make(image: &Path, mount: &Path) -> Result<Disk> {
         std::fs::create_dir_all(mount)?;
-        // Sparse: it takes what is written.
+        // The image is sparse.
         File::create(image)?.set_len(BYTES)?;
         tool(Command::new("mkfs.ext4").args(["-q", "-F", "-m", "0"]).arg(image))?;
         let disk = Disk { image: image.to_owned(), mount: mount.to_owned() };
@@ -63,7 +63,7 @@ impl Disk {
         tool(Command::new("mount").args(["-o", "loop"]).arg(&self.image).arg(&self.mount))
     }
 
-    /// Unmounts it as soon as those who have ended have let go of it.
+    /// Unmounts the disk, retrying until exiting processes have released it.
     fn unmount(&self) -> Result<()> {
         let begun = Instant::now();
         while let Err(error) = tool(Command::new("umount").arg(&self.mount)) {
@@ -75,8 +75,7 @@ impl Disk {
         Ok(())
     }
 
-    /// Waits until the kernel has let go of the file system: mounted again before, it would still be
-    /// what it was in memory.
+    /// Waits until the kernel has detached the loop device. An earlier mount would still see the cached file system.
     fn await_detached(&self) -> Result<()> {
         let begun = Instant::now();
         while self.is_attached()? {
@@ -94,15 +93,14 @@ impl Disk {
         Ok(files.into_iter().any(|file| Path::new(file.trim_end()) == self.image))
     }
 
-    /// Writes to the disk until so much of it is used, percent; 100 is until it takes no more. The answer is
-    /// whether it took no more.
+    /// Fills the disk up to `percent`; 100 writes until it is full. Returns whether a write failed for lack of space.
     pub(crate) fn fill(&self, percent: u64) -> Result<bool> {
         let usage = rustix::fs::statvfs(&self.mount)?;
         let block = usage.f_frsize;
         let wanted = usage.f_blocks * percent / 100;
         let left = wanted.saturating_sub(usage.f_blocks - usage.f_bfree) * block;
         let mut file = File::options().create(true).append(true).open(self.mount.join(BALLAST))?;
-        // Most of it is only taken, and not written.
+        // Most of the space is only allocated, not written.
         let most = left / 16 * 15;
         rustix::fs::fallocate(&file, rustix::fs::FallocateFlags::empty(), 0, most)?;
         file.seek(std::io::SeekFrom::End(0))?;
@@ -115,12 +113,12 @@ impl Disk {
         }
     }
 
-    /// Takes away again what [`Disk::fill`] wrote.
+    /// Removes what [`Disk::fill`] wrote.
     pub(crate) fn free(&self) -> Result<()> {
         Ok(std::fs::remove_file(self.mount.join(BALLAST))?)
     }
 
-    /// Has every write to the disk wait. The answer is one that does.
+    /// Blocks all writes to the disk. Returns a blocked write, as evidence.
     pub(crate) fn freeze(&self) -> Result<Waiting> {
         tool(Command::new("fsfreeze").arg("-f").arg(&self.mount))?;
         let witness = self.mount.join(WITNESS);
@@ -133,19 +131,18 @@ impl Disk {
         Ok(Waiting(writes))
     }
 
-    /// Lets writes go on.
+    /// Unblocks writes.
     pub(crate) fn thaw(&self) -> Result<()> {
         tool(Command::new("fsfreeze").arg("-u").arg(&self.mount))
     }
 
-    /// Cuts the power and gives it back: what was not synced is gone. Nothing may use the disk: a
-    /// sync that is under way could be answered and not be durable. The answer is how many bytes of
-    /// the witness were lost.
+    /// Cuts and restores the power, which loses unsynced data. Returns how many bytes of the `WITNESS` file were lost.
+    /// The disk must be unused: a concurrent sync could succeed without being durable.
     pub(crate) fn cut_power(&self) -> Result<u64> {
         let witness = self.mount.join(WITNESS);
         let file = File::create(&witness)?;
         let writer = std::thread::spawn(move || write_while_possible(file));
-        // So that there is something to lose.
+        // Wait until there is data to lose.
         while std::fs::metadata(&witness)?.len() == 0 && !writer.is_finished() {
             std::thread::yield_now();
         }
@@ -169,16 +166,16 @@ impl Disk {
 pub struct Waiting(std::thread::JoinHandle<std::io::Result<Duration>>);
 
 impl Waiting {
-    /// How long it has waited, once the disk was thawed: the proof that it was frozen.
+    /// Returns how long the write was blocked, which proves the freeze. Call it after thawing the disk.
     ///
     /// # Errors
-    /// When it could not be written.
+    /// If the write failed.
     pub fn end(self) -> Result<Duration> {
         Ok(self.0.join().map_err(|_| anyhow!("the witness' writer has panicked"))??)
     }
 }
 
-/// Writes until the disk refuses; the answer is how many bytes it took.
+/// Writes until the disk fails or a quarter of it is filled. Returns the bytes written.
 fn write_while_possible(mut file: File) -> u64 {
     let chunk = [0xA5; 64 << 10];
     let mut written = 0;
@@ -196,7 +193,7 @@ impl Drop for Disk {
     }
 }
 
-/// Stops a file system where it is, without writing its journal out.
+/// Shuts a file system down without flushing its journal.
 #[allow(unsafe_code, reason = "the ioctl has no safe wrapper")]
 fn go_down(root: &File) -> Result<(), Errno> {
     const EXT4_IOC_SHUTDOWN: Opcode = opcode::read::<u32>(b'X', 125);
@@ -205,7 +202,7 @@ fn go_down(root: &File) -> Result<(), Errno> {
     unsafe { ioctl(root, Setter::<EXT4_IOC_SHUTDOWN, u32>::new(WITHOUT_JOURNAL)) }
 }
 
-/// Runs one of the system's tools.
+/// Runs a system tool.
 pub(crate) fn tool(command: &mut Command) -> Result<()> {
     let command = command.env("PATH", programs::path());
     let output = command.stdin(Stdio::null()).output();

@@ -1,4 +1,4 @@
-//! Hypervisor hosts with a driver and no node: for what must be said to a driver directly.
+//! Hypervisor hosts with a driver but no node, for tests that call the driver directly.
 
 use std::{
     path::{Path, PathBuf},
@@ -20,7 +20,7 @@ use crate::{
 /// A driver process and its host; both end when this is dropped.
 pub struct DriverHost {
     driver: Mutex<Child>,
-    /// How the driver is started.
+    /// The command that starts the driver.
     command: Mutex<Command>,
     hypervisor: Hypervisor,
     directory: PathBuf,
@@ -31,29 +31,29 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// What hosts call the pool that they share.
+/// The name of the hosts' shared pool.
 const POOL: &str = "shared";
 
-/// What hosts share that guests can move between.
+/// The network and directory of hosts between which guests can migrate.
 struct Around {
     network: Network,
     root: Root,
 }
 
 impl DriverHost {
-    /// Starts one.
+    /// Starts a host.
     ///
     /// # Errors
-    /// When it cannot be started or is not ready in time.
+    /// If it cannot be started or is not ready in time.
     pub fn start(programs: &Path) -> Result<DriverHost> {
         let around = Around::make(1, programs)?;
         DriverHost::start_in(&around, 0, programs)
     }
 
-    /// Starts two, between which guests can move.
+    /// Starts two hosts between which guests can migrate.
     ///
     /// # Errors
-    /// When one cannot be started or is not ready in time.
+    /// If either cannot be started or is not ready in time.
     pub fn start_pair(programs: &Path) -> Result<[DriverHost; 2]> {
         let around = Around::make(2, programs)?;
         let start = |number| DriverHost::start_in(&around, number, programs);
@@ -104,10 +104,10 @@ impl DriverHost {
         Ok(())
     }
 
-    /// Kills the driver and starts it again. Guests go on.
+    /// Kills and restarts the driver. Guests keep running.
     ///
     /// # Errors
-    /// When it is not ready in time.
+    /// If it is not ready in time.
     pub fn restart_driver(&self) -> Result<()> {
         {
             let mut driver = lock(&self.driver);
@@ -138,36 +138,36 @@ impl DriverHost {
         self.hypervisor.kill_daemon()
     }
 
-    /// Where the driver listens.
+    /// Returns the driver's socket.
     #[must_use]
     pub fn socket(&self) -> PathBuf {
         self.directory.join("driver.sock")
     }
 
-    /// Where it keeps its disks and records.
+    /// Returns the directory with the driver's disks and records.
     #[must_use]
     pub fn state(&self) -> PathBuf {
         self.directory.join("d")
     }
 
-    /// The pool that it shares with others.
+    /// Returns the shared pool's name and id.
     ///
     /// # Errors
-    /// When it cannot be read.
+    /// If its id cannot be read.
     pub fn pool(&self) -> Result<(Name, PoolId)> {
         Ok((Name::new(POOL)?, drivers::pool::identity(&self.around.pool())?))
     }
 
-    /// Where the driver keeps what it must know of an instance.
+    /// Returns the path of the driver's record of an instance.
     #[must_use]
     pub fn record(&self, instance: &str) -> PathBuf {
         self.state().join("records").join(format!("{instance}.json"))
     }
 
-    /// What somebody else does with the host's libvirt; the answer is what that says.
+    /// Runs `virsh` on the host, bypassing the driver. Returns its output.
     ///
     /// # Errors
-    /// With what `virsh` said, when it cannot.
+    /// If `virsh` fails. The error has its standard error.
     pub fn virsh(&self, arguments: &[&str]) -> Result<String> {
         let uri = self.hypervisor.uri();
         let mut virsh = Command::new("timeout");
@@ -189,7 +189,7 @@ impl DriverHost {
 
 impl Around {
     fn make(hosts: usize, programs: &Path) -> Result<Arc<Around>> {
-        // Nobody comes through the hosts' doors.
+        // No client uses the forwarded ports, so any port will do.
         let root = Root::make(programs)?;
         let around = Around { network: Network::make(hosts, 1)?, root };
         std::fs::create_dir(around.pool())?;

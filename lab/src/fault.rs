@@ -1,4 +1,4 @@
-//! What can befall a cluster's nodes, and how it is seen to have happened: here their processes.
+//! Fault injection, with evidence that each fault took effect. This file has the faults of node processes.
 
 pub(crate) mod cgroup;
 pub(crate) mod damage;
@@ -23,28 +23,28 @@ use crate::cluster::{Cluster, PATIENCE};
 use cgroup::{Limit, Limited};
 use wall_clock::WallClock;
 
-/// What an actor says that panics because a test wants it: `actors::injected_panic` has the same words.
+/// The message of an injected panic. It must match `actors::injected_panic`.
 pub const PLANTED: &str = "a test planted this panic";
 
 impl Cluster {
-    /// Kills a node's process at once, as a power cut does. Its guests run on. The answer is how it ended, if
-    /// there was one: it may have before.
+    /// Kills a node with SIGKILL. Its guests keep running. Returns its exit status, if it had a process, which may have
+    /// exited earlier.
     ///
     /// # Errors
-    /// When it cannot be killed.
+    /// If it cannot be killed.
     pub fn kill(&mut self, node: usize) -> Result<Option<ExitStatus>> {
         self.nodes[node].kill()
     }
 
-    /// Stops a node's process where it is, as a machine does that is out of breath.
+    /// Pauses a node with SIGSTOP, as if its machine had stalled.
     ///
     /// # Errors
-    /// When it does not run.
+    /// If the node is not running.
     pub fn pause(&self, node: usize) -> Result<()> {
         self.nodes[node].signal(Signal::STOP)
     }
 
-    /// The state of a node's process, as the system tells it: `T` is stopped; none when there is none.
+    /// Returns the state of a node's process from /proc, such as `T` for stopped; `None` without a process.
     #[must_use]
     pub fn process_state(&self, node: usize) -> Option<char> {
         let pid = self.nodes[node].process.as_ref()?.id();
@@ -52,39 +52,39 @@ impl Cluster {
         stat.rsplit_once(") ")?.1.chars().next()
     }
 
-    /// Lets a paused node go on.
+    /// Resumes a paused node.
     ///
     /// # Errors
-    /// When it does not run.
+    /// If the node is not running.
     pub fn resume(&self, node: usize) -> Result<()> {
         self.nodes[node].signal(Signal::CONT)
     }
 
-    /// Limits what a node's process may use.
+    /// Limits the resources of a node's process.
     ///
     /// # Errors
-    /// When the node does not run, or the system refuses.
+    /// If the node is not running, or the cgroup cannot be set up.
     pub fn limit(&self, node: usize, limit: Limit) -> Result<Limited> {
         Limited::begin(self.nodes[node].pid()?, limit)
     }
 
-    /// The wall clock of a node's process.
+    /// Returns the wall clock of a node's process.
     ///
     /// # Errors
-    /// When it cannot be moved.
+    /// If the cluster was started without `movable_clocks`.
     pub fn wall_clock(&self, node: usize) -> Result<WallClock> {
         self.nodes[node].wall_clock.clone().context("the node's clock cannot be moved")
     }
 
-    /// How a node's process has ended by itself, if it has.
+    /// Returns a node's exit status, if it has exited by itself.
     pub fn ended(&mut self, node: usize) -> Option<ExitStatus> {
         self.nodes[node].ended()
     }
 
-    /// Waits until a node's process has ended by itself; the answer is its exit code.
+    /// Waits until a node exits by itself. Returns its exit code.
     ///
     /// # Errors
-    /// When it does not in time.
+    /// If the timeout expires.
     pub async fn await_end(&mut self, node: usize) -> Result<Option<i32>> {
         let begun = Instant::now();
         loop {
@@ -96,15 +96,15 @@ impl Cluster {
         }
     }
 
-    /// Has some actors of a node panic.
+    /// Makes some of a node's actors panic.
     ///
     /// # Errors
-    /// When it cannot be told.
+    /// If the trigger file cannot be written.
     pub fn plant_panics(&self, node: usize) -> Result<()> {
         Ok(std::fs::write(self.nodes[node].panics(), "")?)
     }
 
-    /// How many actors of a node have panicked because of that.
+    /// Returns the number of injected panics in a node's log.
     #[must_use]
     pub fn planted_panics(&self, node: usize) -> usize {
         self.log(node).lines().filter(|line| *line == PLANTED).count()

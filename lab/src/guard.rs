@@ -1,4 +1,4 @@
-//! The guard of a host, and the boot that it, the node and the driver find themselves in.
+//! Starts a host's guard, and gives guard, node and driver the host's own boot id.
 
 use std::{
     path::{Path, PathBuf},
@@ -14,19 +14,19 @@ use crate::network::Space;
 pub(crate) struct Boot(PathBuf);
 
 impl Boot {
-    /// The first boot of a host that lies in `directory`.
+    /// Creates the first boot id of the host in `directory`.
     pub(crate) fn first(directory: &Path) -> Result<Boot> {
         let boot = Boot(directory.join("boot_id"));
         boot.anew()?;
         Ok(boot)
     }
 
-    /// The host boots anew.
+    /// Changes the boot id, as a reboot does.
     pub(crate) fn anew(&self) -> Result<()> {
         Ok(std::fs::write(&self.0, format!("{}\n", uuid::Uuid::new_v4()))?)
     }
 
-    /// A program that finds itself in this boot.
+    /// Returns a command that sees this boot id.
     pub(crate) fn command(&self, space: &Space, program: &std::ffi::OsStr) -> Command {
         const SCRIPT: &str = r#"
             mount --bind "$1" /proc/sys/kernel/random/boot_id && shift && exec "$@"
@@ -41,12 +41,12 @@ impl Boot {
     }
 }
 
-/// Where a host's guard listens.
+/// Returns the socket of a host's guard.
 pub(crate) fn socket(directory: &Path) -> PathBuf {
     directory.join("guard.sock")
 }
 
-/// Starts the guard of a host, and waits until it guards.
+/// Starts a host's guard, and waits until it listens.
 pub(crate) fn start(mut command: Command, directory: &Path, instances: &Path) -> Result<Child> {
     const PATIENCE: Duration = Duration::from_secs(60);
     let file = directory.join("guard.log");

@@ -1,4 +1,4 @@
-//! The guests that real hosts of a lab execute.
+//! The guests for a lab's real hosts.
 
 use std::{
     path::{Path, PathBuf},
@@ -11,23 +11,23 @@ use domain::limit::IMAGE_COPIES;
 
 use crate::cluster::{Cluster, PATIENCE};
 
-/// The tiny guest, as files. It says `GUEST-UP` on its console once it is up, and reads from its kernel's
-/// arguments what else it is to do.
+/// The files of the tiny guest. It prints `GUEST-UP` on its console once it has booted, and takes further instructions
+/// from its kernel command line.
 #[derive(Clone, Debug)]
 pub struct Guest {
-    /// Its kernel.
+    /// The path of the kernel.
     pub kernel: PathBuf,
-    /// Its initial file system.
+    /// The path of the initrd.
     pub initrd: PathBuf,
-    /// The same on a disk that boots by itself, where syslinux and mtools are installed.
+    /// A bootable disk with both. It exists only if syslinux and mtools are installed.
     pub disk: PathBuf,
 }
 
 impl Guest {
-    /// Makes it, beside the programs. What is there already is not made again.
+    /// Builds the guest in the directory of the binaries. Existing files are kept.
     ///
     /// # Errors
-    /// When it cannot be made: its parts are Debian's.
+    /// If the build fails. It needs Debian's packages.
     pub fn make(programs: &Path) -> Result<Guest> {
         let out = programs.join("guest");
         let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("guest/build");
@@ -39,11 +39,11 @@ impl Guest {
         Ok(Guest { kernel, initrd: out.join("initrd.cpio"), disk: out.join("disk.raw") })
     }
 
-    /// Makes an image of its kernel and its initial file system, and waits until it has the copies that the cluster keeps:
-    /// a node that is lost before takes the only one along.
+    /// Creates an image from the kernel and initrd, and waits until it is replicated. Until then, losing one node would
+    /// lose the image.
     ///
     /// # Errors
-    /// With what `novacron` said, when it cannot; when there are no copies after a minute.
+    /// If `novacron` fails, or the copies are missing after a minute.
     pub fn import(&self, cluster: &Cluster, image: &str) -> Result<()> {
         let (kernel, initrd) = (self.kernel.to_string_lossy(), self.initrd.to_string_lossy());
         let files = ["--kernel", &*kernel, "--initrd", &*initrd];
@@ -62,23 +62,23 @@ impl Guest {
     }
 }
 
-/// A kernel for a guest that only waits for the clock, 18 times a second: it executes as soon as it is loaded, and is
-/// hardly any work for this machine.
+/// Returns a kernel that only waits for the timer interrupt, 18 times a second. Its guest runs as soon as it is loaded,
+/// and puts almost no load on this machine.
 ///
-/// It looks like Linux, of which a loader first runs some code in real mode, where the firmware's interrupts still work: this one
-/// never leaves it.
+/// It has a Linux boot header. A loader first runs the setup code in real mode, where the firmware's interrupts still
+/// work, and this kernel never leaves that mode.
 #[must_use]
 pub fn idle_kernel() -> Vec<u8> {
     const SECTOR: usize = 512;
-    /// Where the header says how many sectors of code for real mode follow the first one.
+    /// The header field with the number of real-mode sectors after the first sector.
     const SETUP_SECTORS: usize = 0x1f1;
     const CODE: usize = 0x23c;
-    // The first sector, one of code, and one that would be the kernel.
+    // The boot sector, one setup sector, and one in place of the kernel.
     let mut kernel = vec![0; 3 * SECTOR];
     let mut put = |at: usize, bytes: &[u8]| kernel[at..at + bytes.len()].copy_from_slice(bytes);
     put(SETUP_SECTORS, &[1]);
     put(SECTOR - 2, &[0x55, 0xaa]);
-    // jmp CODE; the rest of the header: that it is one, its version 2.3, and that the kernel lies high.
+    // jmp CODE, then the rest of the header: the signature, version 2.3, and the flag LOADED_HIGH.
     put(SECTOR, &[0xeb, 0x3a]);
     put(SECTOR + 2, b"HdrS\x03\x02");
     put(0x211, &[1]);

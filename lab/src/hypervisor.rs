@@ -1,5 +1,5 @@
-//! A hypervisor host: a libvirtd of its own, in its host's network, with mounts and a name of its own.
-//! When its processes have ended nothing of it is left.
+//! A hypervisor host: its own libvirtd, in its host's network namespace, with its own mounts and host name. Nothing
+//! remains of it once its processes have exited.
 
 use std::{
     fs::Permissions,
@@ -19,10 +19,10 @@ use crate::{
     programs, qemu,
 };
 
-/// Why this machine cannot run real VMs, if it cannot.
+/// Checks that this machine can run real VMs.
 ///
 /// # Errors
-/// The reason in a sentence.
+/// If it cannot, with the reason.
 pub fn is_possible() -> Result<(), String> {
     if !rustix::process::geteuid().is_root() {
         return Err("real VMs need root, for namespaces and libvirtd".to_owned());
@@ -41,11 +41,11 @@ pub fn is_possible() -> Result<(), String> {
 /// Where a daemon finds its certificates.
 const PKI: &str = "/etc/libvirt/pki";
 
-/// While this file is in its directory a killed libvirtd is not started again.
+/// While this file exists in the hypervisor's directory, a killed libvirtd is not restarted.
 const STOPPED: &str = "stopped";
 
-/// libvirtd's hook for networks, as it sees it, and how it is held up: a network that is started waits while
-/// the first file is there, and says so with the second one. Nothing else of libvirtd's waits with it.
+/// libvirtd's network hook. It blocks the start of a network while `HOLD` exists, and then creates `HELD`. Nothing else
+/// in libvirtd is blocked.
 const HOOK: &str = "etc/hooks/network";
 const HOLD: &str = "etc/hold";
 const HELD: &str = "etc/held";
@@ -58,23 +58,23 @@ for tenth in $(seq 1200); do
 done
 "#;
 
-/// The user that QEMU runs as, and its group, as Debian numbers them.
+/// The uid and gid of QEMU's user on Debian.
 pub(crate) const QEMU: u32 = 64055;
 /// The group that may use KVM.
 const KVM: u32 = 64056;
 
-/// The program that drives it.
+/// The name of the libvirt driver's binary.
 pub(crate) const LIBVIRT_DRIVER: &str = "novacron-driver-libvirt";
 
-/// Writes a libvirt driver that goes by the machine's clock, whatever the clock of who starts it; the answer is the
-/// program.
+/// Writes a wrapper that runs the libvirt driver with the real clock, even if its node's clock is faked. Returns its
+/// path.
 ///
 /// # Errors
-/// When it cannot be written.
+/// If it cannot be written.
 pub(crate) fn write_driver(directory: &Path, programs: &Path) -> Result<PathBuf> {
     let program = programs.join(LIBVIRT_DRIVER).display().to_string().replace('\'', r"'\''");
     let script = format!("#!/bin/sh\nunset LD_PRELOAD\nexec '{program}' \"$@\"\n");
-    // By such a name those are found that run on a host without power.
+    // A power cut finds a host's processes by this name.
     let driver = directory.join("novacron-driver");
     std::fs::write(&driver, script)?;
     std::fs::set_permissions(&driver, Permissions::from_mode(0o755))?;
@@ -89,10 +89,10 @@ pub struct Hypervisor {
 }
 
 impl Hypervisor {
-    /// Starts one in `directory`, which should have a short path, on a host of the network.
+    /// Starts libvirtd on a host of the network. `directory` should have a short path.
     ///
     /// # Errors
-    /// When it cannot be started or is not ready in time.
+    /// If it cannot be started or is not ready in time.
     pub(crate) fn start(
         directory: &Path,
         number: usize,
@@ -126,13 +126,13 @@ impl Hypervisor {
         Ok(hypervisor)
     }
 
-    /// Where libvirt clients connect.
+    /// Returns the URI for local libvirt clients.
     #[must_use]
     pub fn uri(&self) -> String {
         format!("qemu+unix:///system?socket={}", self.directory.join("run/libvirt-sock").display())
     }
 
-    /// Where other hypervisors of the lab reach it.
+    /// Returns the URI at which the lab's other hypervisors reach it.
     #[must_use]
     pub fn migration_uri(&self) -> String {
         format!("qemu+tls://{}/system?pkipath={PKI}", self.address)
@@ -161,12 +161,12 @@ impl Hypervisor {
         }
     }
 
-    /// Where it keeps everything.
+    /// Returns the directory with all its files.
     pub(crate) fn directory(&self) -> &Path {
         &self.directory
     }
 
-    /// The pids of the QEMUs that run here, as libvirtd wrote them down.
+    /// Returns the pids of the running QEMUs, from libvirtd's pid files.
     #[must_use]
     pub fn guests(&self) -> Vec<i32> {
         let mut pids = pids(&self.directory.join("run/qemu"));
@@ -174,42 +174,42 @@ impl Hypervisor {
         pids
     }
 
-    /// The process of libvirtd, unless it has ended or is just being started.
+    /// Returns libvirtd's pid; `None` if it has exited or is still starting.
     pub(crate) fn daemon(&self) -> Option<i32> {
         pid_in(&self.directory.join("run/libvirtd.pid")).filter(|pid| is_called(*pid, "libvirtd"))
     }
 
-    /// Kills libvirtd; it is started again, as on any machine. Its guests run on.
+    /// Kills libvirtd, which is then restarted. Its guests keep running.
     ///
     /// # Errors
-    /// When it does not run.
+    /// If it is not running.
     pub(crate) fn kill_daemon(&self) -> Result<()> {
         let daemon = self.daemon().and_then(Pid::from_raw);
         Ok(kill_process(daemon.context("libvirtd does not run")?, Signal::KILL)?)
     }
 
-    /// Has networks wait before they are started, for two minutes at most.
+    /// Blocks the start of networks, for two minutes at most.
     ///
     /// # Errors
-    /// When its files cannot be written.
+    /// If the marker file cannot be written.
     pub(crate) fn hold_networks(&self) -> Result<()> {
         Ok(std::fs::write(self.directory.join(HOLD), "")?)
     }
 
-    /// Whether one waits, or has waited.
+    /// Whether the start of a network has been blocked.
     pub(crate) fn network_was_held(&self) -> bool {
         self.directory.join(HELD).exists()
     }
 
-    /// Lets networks that wait be started.
+    /// Unblocks the start of networks.
     ///
     /// # Errors
-    /// When they were not held.
+    /// If it was not blocked.
     pub(crate) fn release_networks(&self) -> Result<()> {
         Ok(std::fs::remove_file(self.directory.join(HOLD))?)
     }
 
-    /// Ends libvirtd and everything it started. The reaper ends by itself when nothing is left.
+    /// Kills libvirtd and all its children. The reaper then exits by itself.
     pub fn stop(&mut self) {
         const PATIENCE: Duration = Duration::from_secs(5);
         let _ = std::fs::write(self.directory.join(STOPPED), "");
@@ -241,7 +241,7 @@ impl Drop for Hypervisor {
     }
 }
 
-/// Whether a process runs whose name begins so.
+/// Whether a process exists and its name begins with `name`.
 fn is_called(pid: i32, name: &str) -> bool {
     std::fs::read_to_string(format!("/proc/{pid}/comm")).is_ok_and(|comm| comm.starts_with(name))
 }
@@ -253,7 +253,7 @@ fn pid_in(file: &Path) -> Option<i32> {
 fn pids(directory: &Path) -> Vec<i32> {
     let files = std::fs::read_dir(directory).into_iter().flatten().flatten();
     let files = files.map(|file| file.path()).filter(|path| {
-        // libvirtd's own lies among its guests'.
+        // libvirtd's own pid file is among those of its guests.
         path.extension().is_some_and(|extension| extension == "pid")
             && path.file_stem().is_some_and(|stem| stem != "driver")
     });
@@ -272,13 +272,13 @@ fn write_settings(directory: &Path, address: Ipv4Addr) -> Result<()> {
         log.display()
     );
     std::fs::write(directory.join("etc/libvirtd.conf"), daemon)?;
-    // Users, owners, namespaces and consoles are as Debian has them. Control groups would stay on the machine.
+    // Users, owners, namespaces and consoles keep Debian's defaults. Cgroups are off, since they would outlive the lab.
     let qemu = format!(
         "cgroup_controllers = [ ]\nkeepalive_interval = 2\nkeepalive_count = 3\n\
          default_tls_x509_cert_dir = \"{PKI}\"\ndefault_tls_x509_verify = 1\n"
     );
     std::fs::write(directory.join("etc/qemu.conf"), qemu)?;
-    // The user that QEMU runs as comes with a package that would have the machine's own daemon run.
+    // Add QEMU's user here: the package that creates it would also start the machine's own libvirtd.
     for (file, lines) in [
         ("passwd", format!("libvirt-qemu:x:{QEMU}:{KVM}::/var/lib/libvirt:/usr/sbin/nologin\n")),
         ("group", format!("libvirt-qemu:x:{QEMU}:libvirt-qemu\nkvm:x:{KVM}:libvirt-qemu\n")),
@@ -291,7 +291,7 @@ fn write_settings(directory: &Path, address: Ipv4Addr) -> Result<()> {
 }
 
 fn spawn(directory: &Path, name: &str, space: &Space, built: &Path) -> Result<Child> {
-    // The shell gets names and paths as arguments, never as text to be read.
+    // Names and paths are passed as arguments, so the shell never parses them.
     const SCRIPT: &str = r#"
         set -e
         hostname "$2"
@@ -313,7 +313,7 @@ fn spawn(directory: &Path, name: &str, space: &Space, built: &Path) -> Result<Ch
         fi
         exec "$3" "$1/$4" "$5" sh -c "$6"
     "#;
-    // Guests' consoles go through the second daemon, which runs on when the first one is started again.
+    // Guests' consoles go through virtlogd, which keeps running when libvirtd restarts.
     const DAEMONS: &str = "virtlogd -d -p /run/libvirt/virtlogd.pid 2>/dev/null
         exec libvirtd -l -f /etc/libvirt/libvirtd.conf -p /run/libvirt/libvirtd.pid";
     let mut path = std::ffi::OsString::from(qemu::DIRECTORY);
@@ -338,28 +338,28 @@ fn spawn(directory: &Path, name: &str, space: &Space, built: &Path) -> Result<Ch
 }
 
 impl Cluster {
-    /// Where other hypervisors reach a node's, if it has one.
+    /// Returns the URI at which other hypervisors reach a node's, if it has one.
     #[must_use]
     pub fn migration_uri(&self, node: usize) -> Option<String> {
         self.nodes[node].hypervisor.as_ref().map(Hypervisor::migration_uri)
     }
 
-    /// Where what guests have in memory comes to a node's hypervisor.
+    /// Returns the URI at which a node's hypervisor receives the memory of migrating guests.
     #[must_use]
     pub fn memory_uri(&self, node: usize) -> String {
         format!("tcp://{}", Network::address(node))
     }
 
-    /// Where a node's libvirt is reached, if it has one.
+    /// Returns the URI of a node's libvirt, if it has one.
     #[must_use]
     pub fn libvirt_uri(&self, node: usize) -> Option<String> {
         self.nodes[node].hypervisor.as_ref().map(Hypervisor::uri)
     }
 
-    /// Has `virsh` ask a node's libvirt for something; the answer is what it says.
+    /// Runs `virsh` against a node's libvirt, and returns its output.
     ///
     /// # Errors
-    /// With what it complains of, and when the node has no libvirt.
+    /// If the node has no libvirt, or `virsh` fails.
     pub fn virsh(&self, node: usize, arguments: &[&str]) -> Result<String> {
         let uri = self.libvirt_uri(node).context("it has no libvirt")?;
         let mut command = self.on_host(node, "timeout");

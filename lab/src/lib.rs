@@ -1,7 +1,7 @@
-//! Clusters of real processes on one machine. The demo, tests and fault tests use this one harness.
+//! Clusters of real processes on one machine. The demo, tests and fault tests all use this harness.
 //!
-//! Everything it starts it ends by its own pid, also after a panic, and everything lies in one
-//! directory of its own, so two labs on one machine do not meet.
+//! A lab stops each process that it started by its pid, even after a panic. It keeps all files in its own directory, so
+//! that several labs can run on one machine.
 
 mod apart;
 mod cleanup;

@@ -1,8 +1,8 @@
-//! A network of a lab's own: each host in a network namespace, all on one bridge, whose links can be
-//! cut one by one and in one direction.
+//! A lab's private network. Each host has a network namespace, and all are on one bridge, on which each link can be cut
+//! in each direction.
 //!
-//! Nothing of it has a name on the machine. A namespace lives as long as this process and what runs
-//! in it: when they have ended, the kernel has removed every trace.
+//! The namespaces are anonymous. They exist as long as this process or one inside them does, and then the kernel
+//! removes them.
 
 use std::{
     ffi::OsStr,
@@ -21,10 +21,10 @@ use tokio::sync::oneshot;
 
 use crate::{fault::late::PacketDelay, pki::Pki, programs};
 
-/// Why this machine cannot have such networks, if it cannot.
+/// Checks that this machine supports such networks.
 ///
 /// # Errors
-/// The reason in a sentence.
+/// If it does not, with the reason.
 pub fn is_possible() -> Result<(), String> {
     if !rustix::process::geteuid().is_root() {
         return Err("networks of one's own need root, for namespaces".to_owned());
@@ -32,14 +32,14 @@ pub fn is_possible() -> Result<(), String> {
     programs::require(&["ip", "nft", "nsenter", "tc"])
 }
 
-/// Hosts that one network takes: the last addresses of its range are not theirs.
+/// The most hosts in a network. The last addresses of its range are reserved.
 const HOSTS_MAX: usize = 200;
-/// Where the bridge itself answers; what comes through the doors comes from here.
+/// The bridge's own address, which is also the source of forwarded connections.
 pub(crate) const BRIDGE: Ipv4Addr = Ipv4Addr::new(10, 77, 0, 254);
-/// Longest time to reach a host through its door.
+/// The timeout for connecting a forwarded port to its host.
 const DOOR_PATIENCE: Duration = Duration::from_secs(5);
 
-/// What is cut is looked up in a set: a partition is one transaction.
+/// The nftables rules. Cut links are elements of a set, so that a partition is one transaction.
 const RULES: &str = "
 table bridge lab {
     counter dropped { }
@@ -61,10 +61,10 @@ pub(crate) struct Space(pub(crate) File);
 
 impl Space {
     pub(crate) fn make() -> Result<Space> {
-        // A namespace belongs to a thread; this one ends, and what is kept is the way in.
+        // `unshare` affects only its thread. That thread exits, and the open file keeps the namespace alive.
         let made = std::thread::spawn(|| -> Result<File> {
             #[allow(unsafe_code, reason = "the call is unsafe for other flags")]
-            // SAFETY: what is unsafe is to stop sharing open files; this flag leaves them shared.
+            // SAFETY: only unsharing the table of open files is unsafe, and this flag leaves it shared.
             unsafe { unshare_unsafe(UnshareFlags::NEWNET) }.context("cannot make a namespace")?;
             Ok(File::open("/proc/thread-self/ns/net")?)
         });
@@ -72,20 +72,19 @@ impl Space {
         made.map(Space)
     }
 
-    /// The namespace as a path that other processes can open while this one lives.
+    /// Returns a path at which other processes can open the namespace while this process lives.
     fn path(&self) -> String {
         format!("/proc/{}/fd/{}", std::process::id(), self.0.as_raw_fd())
     }
 
-    /// A command that runs in the namespace. Its process is the program's own: nothing stands
-    /// between.
+    /// Returns a command that runs in the namespace. `nsenter` execs, so the child's pid is the program's.
     pub(crate) fn command(&self, program: impl AsRef<OsStr>) -> Command {
         let mut command = Command::new("nsenter");
         command.arg(format!("--net={}", self.path())).arg("--").arg(program);
         command
     }
 
-    /// Feeds a program of this namespace and returns what it printed.
+    /// Runs a program in the namespace with this input, and returns its output.
     pub(crate) fn feed(&self, program: &[&str], input: &str) -> Result<Vec<u8>> {
         let mut child = self
             .command(program[0])
@@ -110,17 +109,16 @@ impl Space {
 pub(crate) struct Network {
     bridge: Space,
     hosts: Vec<Arc<Space>>,
-    /// Where each host's door is.
+    /// The loopback address that is forwarded to each host.
     doors: Vec<SocketAddr>,
-    /// Who issues its hypervisors' certificates.
+    /// The CA for the hypervisors' certificates.
     pki: Pki,
-    /// The doors close when it is dropped.
+    /// Dropping this stops the port forwarding.
     _open: oneshot::Sender<()>,
 }
 
 impl Network {
-    /// Makes one. Every host has a door on this machine's loopback, which leads to its `port`: so
-    /// people and tests reach it from outside.
+    /// Creates a network. Each host's `port` is forwarded from a loopback port of this machine, for users and tests.
     pub(crate) fn make(hosts: usize, port: u16) -> Result<Network> {
         ensure!(hosts <= HOSTS_MAX, "a network has room for {HOSTS_MAX} hosts");
         let bridge = Space::make()?;
@@ -150,17 +148,17 @@ impl Network {
         self.hosts[host].clone()
     }
 
-    /// Who issues its hypervisors' certificates.
+    /// Returns the CA for the hypervisors' certificates.
     pub(crate) fn pki(&self) -> &Pki {
         &self.pki
     }
 
-    /// Where a host is reached from outside.
+    /// Returns the loopback address that is forwarded to a host.
     pub(crate) fn door(&self, host: usize) -> SocketAddr {
         self.doors[host]
     }
 
-    /// Listens where all hosts reach it, and none is cut off from it.
+    /// Listens on the bridge's address, which all hosts reach even during a partition.
     pub(crate) fn listen(&self, port: u16) -> Result<TcpListener> {
         let space = self.bridge.0.try_clone()?;
         let listening = std::thread::spawn(move || -> Result<TcpListener> {
@@ -170,8 +168,7 @@ impl Network {
         listening.join().map_err(|_| anyhow!("the thread that listens has panicked"))?
     }
 
-    /// Drops from now on what goes over these links, each from a host to a host, and nothing else,
-    /// in one step.
+    /// Atomically replaces the set of cut links. Each is a pair of hosts, from and to.
     pub(crate) fn cut(&self, links: &[(usize, usize)]) -> Result<()> {
         use std::fmt::Write;
         let mut rules = "flush set bridge lab cut\n".to_owned();
@@ -182,13 +179,12 @@ impl Network {
         self.bridge.feed(&["nft", "-f", "-"], &rules).map(drop)
     }
 
-    /// How many packets were dropped on cut links so far. A cut after which it has not grown did
-    /// not happen.
+    /// Returns how many packets were dropped on cut links so far. A partition that does not raise this had no effect.
     pub(crate) fn dropped(&self) -> Result<u64> {
         self.count("bridge", "dropped")
     }
 
-    /// Loses from now on so many of a hundred packets between hosts, whichever chance wants.
+    /// Drops this percentage of the packets between hosts, at random.
     pub(crate) fn lose(&self, percent: u32) -> Result<()> {
         let rules = format!(
             "flush chain bridge lab weather\n\
@@ -197,13 +193,13 @@ impl Network {
         self.bridge.feed(&["nft", "-f", "-"], &rules).map(drop)
     }
 
-    /// Loses none any more. The answer is how many were lost so far.
+    /// Ends the packet loss. Returns how many packets were lost so far.
     pub(crate) fn keep(&self) -> Result<u64> {
         self.bridge.feed(&["nft", "flush", "chain", "bridge", "lab", "weather"], "")?;
         self.count("bridge", "lost")
     }
 
-    /// Sends from now on so many of a hundred packets between hosts a second time, whichever chance wants.
+    /// Duplicates this percentage of the packets between hosts, at random.
     pub(crate) fn send_twice(&self, percent: u32) -> Result<()> {
         use std::fmt::Write;
         let hosts = self.hosts.len();
@@ -223,7 +219,7 @@ impl Network {
         self.bridge.feed(&["nft", "-f", "-"], &rules).map(drop)
     }
 
-    /// Sends each once. The answer is how many were sent twice so far.
+    /// Ends the duplication. Returns how many packets were duplicated so far.
     pub(crate) fn send_once(&self) -> Result<u64> {
         let chains = (0..self.hosts.len())
             .map(|from| second_chain(&format!("from{from}"), &format!("p{from}")));
@@ -232,12 +228,12 @@ impl Network {
         self.count("netdev", "doubled")
     }
 
-    /// Makes what other hosts send to a host late, by a time up to `most`.
+    /// Delays the packets from other hosts to a host by up to `most`.
     pub(crate) fn make_late(&self, host: usize, most: Duration) -> Result<PacketDelay> {
         PacketDelay::begin(self.hosts[host].clone(), most)
     }
 
-    /// Lets a host send so much at most, kbit/s.
+    /// Limits a host's outgoing bandwidth, kbit/s.
     pub(crate) fn narrow(&self, host: usize, rate_kbit: u32) -> Result<()> {
         let queue = format!(
             "qdisc replace dev eth0 root tbf rate {rate_kbit}kbit burst 16kb latency 400ms\n"
@@ -245,7 +241,7 @@ impl Network {
         self.hosts[host].feed(&["tc", "-batch", "-"], &queue).map(drop)
     }
 
-    /// Lets it send as fast as it can. The answer is how often something had to wait.
+    /// Removes the bandwidth limit. Returns how often a packet had to wait.
     pub(crate) fn widen(&self, host: usize) -> Result<u64> {
         let seen =
             self.hosts[host].feed(&["tc", "-s", "-j", "qdisc", "show", "dev", "eth0"], "")?;
@@ -265,10 +261,10 @@ impl Network {
     }
 }
 
-/// What sends packets a second time: it sees them before the bridge does.
+/// The table for duplicating packets. It sees them before the bridge does.
 const SECOND_TABLE: &str = "add table netdev lab\nadd counter netdev lab doubled\n";
 
-/// A chain of it, empty, for what comes from a link.
+/// Returns the commands that create an empty chain in that table, for the packets from one link.
 fn second_chain(chain: &str, link: &str) -> String {
     format!(
         "add chain netdev lab {chain} {{ type filter hook ingress device {link} priority 0; }}\n\
@@ -276,10 +272,10 @@ fn second_chain(chain: &str, link: &str) -> String {
     )
 }
 
-/// Why this machine cannot send packets twice, if it cannot.
+/// Checks that this machine can duplicate packets.
 ///
 /// # Errors
-/// The reason in a sentence.
+/// If it cannot, with the reason.
 pub fn twice_is_possible() -> Result<(), String> {
     is_possible()?;
     let rules = SECOND_TABLE.to_owned()
@@ -289,7 +285,7 @@ pub fn twice_is_possible() -> Result<(), String> {
     tried.map(drop).map_err(|error| format!("packets cannot be sent twice here: {error:#}"))
 }
 
-/// A host's namespace, plugged into the bridge.
+/// Creates a host's namespace and connects it to the bridge.
 fn plug(bridge: &Space, host: usize) -> Result<Space> {
     let space = Space::make()?;
     let (address, path) = (Network::address(host), space.path());
@@ -300,13 +296,13 @@ fn plug(bridge: &Space, host: usize) -> Result<Space> {
              link set p{host} master br0\nlink set p{host} up\n"
         ),
     )?;
-    // No default route: what is looked for elsewhere must fail at once, and not by a timeout.
+    // No default route, so that connections to other networks fail at once instead of timing out.
     let links = format!("link set lo up\naddr add {address}/24 dev eth0\nlink set eth0 up\n");
     space.feed(&["ip", "-batch", "-"], &links)?;
     Ok(space)
 }
 
-/// Listens on loopback and carries what comes to the hosts, until `closed`.
+/// Forwards a loopback port to each host, until `closed`.
 fn open_doors(
     bridge: &Space,
     hosts: usize,
@@ -322,8 +318,8 @@ fn open_doors(
         listeners.push((listener, SocketAddr::from((Network::address(host), port))));
     }
     let space = bridge.0.try_clone()?;
-    // Sockets belong to the namespace in which they are made: the listeners to this one, what this
-    // thread makes to the bridge's.
+    // A socket belongs to the namespace in which it was created: the listeners to the machine's, and this thread's
+    // connections to the bridge's.
     std::thread::Builder::new().name("lab-doors".to_owned()).spawn(move || -> Result<()> {
         move_into_link_name_space(space.as_fd(), Some(LinkNameSpaceType::Network))?;
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;

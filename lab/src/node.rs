@@ -23,32 +23,32 @@ use crate::{
     watchdog::Watchdog,
 };
 
-/// For how many seconds a rented machine is found unwanted before it is deleted; outside of tests for ten minutes.
+/// The seconds before an unwanted rented machine is deleted; ten minutes outside of tests.
 const UNWANTED_S: &str = "60";
-/// For how many seconds credentials are refused before their provider is closed; outside of tests for five minutes. Drivers
-/// remember a refused login for one minute.
+/// The seconds of refused credentials before a provider is closed; five minutes outside of tests. Drivers cache a
+/// refused login for one minute.
 const REFUSED_S: &str = "90";
 
 pub(crate) struct Node {
-    /// Everything of the node lies in it.
+    /// The directory with all the node's files.
     pub(crate) directory: PathBuf,
-    /// Where the programs are.
+    /// The directory with the binaries.
     pub(crate) programs: PathBuf,
-    /// Whether it comes and goes.
+    /// Whether this is the extra node, which joins and leaves.
     pub(crate) extra_node: bool,
-    /// The program of an earlier version, until it is replaced.
+    /// The binary of an earlier version, until the node is upgraded.
     pub(crate) previous: Option<PathBuf>,
     /// The host's own network, if it has one.
     pub(crate) space: Option<Arc<Space>>,
     pub(crate) hypervisor: Option<Hypervisor>,
     /// Where the driver of its hypervisor keeps its state.
     pub(crate) real_state: PathBuf,
-    /// Its host, when that is a simulated one apart from it.
+    /// Its simulated host, if that is a separate process.
     pub(crate) apart: Option<Apart>,
     pub(crate) disk: Option<Disk>,
-    /// Its host's present boot, if that is not the machine's.
+    /// Its host's boot id, unless it uses the machine's.
     pub(crate) boot: Option<Boot>,
-    /// Whether its host's clock is slow by a tenth.
+    /// Whether its host's clock runs 10 % slow.
     pub(crate) slow: bool,
     /// Its process's wall clock, if that can be moved.
     pub(crate) wall_clock: Option<WallClock>,
@@ -61,14 +61,13 @@ pub(crate) struct Node {
 }
 
 impl Node {
-    /// The node's data directory: a directory of its disk's, beside what the file system keeps
-    /// there.
+    /// Returns the data directory. It is a subdirectory, since the disk's root has the file system's own entries.
     pub(crate) fn data(&self) -> PathBuf {
         self.directory.join("data/novacron")
     }
 
-    /// Makes that as docs/install.md has it for a hypervisor's host: QEMU's user passes through it. Others' nodes make
-    /// their own.
+    /// Creates the data directory of a node with a hypervisor as in docs/install.md, so that QEMU's user can traverse
+    /// it. Other nodes create their own.
     pub(crate) fn make_data(&self) -> Result<()> {
         if self.hypervisor.is_none() {
             return Ok(());
@@ -79,7 +78,7 @@ impl Node {
         Ok(std::fs::set_permissions(&data, Permissions::from_mode(0o710))?)
     }
 
-    /// A program as it runs on the node's host.
+    /// Returns a command that runs on the node's host.
     pub(crate) fn command(&self, program: impl AsRef<OsStr>) -> Command {
         let mut command = match (&self.space, &self.boot) {
             (Some(space), Some(boot)) => boot.command(space, program.as_ref()),
@@ -92,7 +91,7 @@ impl Node {
         command
     }
 
-    /// `novacron` as it runs on the node's host.
+    /// Returns a `novacron` command that runs on the node's host.
     pub(crate) fn novacron(&self) -> Command {
         let mut command = self.command(self.program());
         command.current_dir(&self.directory).stdin(Stdio::null());
@@ -116,7 +115,7 @@ impl Node {
         Ok(())
     }
 
-    /// Starts its host's driver, when that is apart from it and does not run.
+    /// Starts the simulated host's driver process, if there is one and it is not running.
     pub(crate) fn run_apart<'a>(
         &mut self,
         environment: impl IntoIterator<Item = (&'a str, &'a str)>,
@@ -146,7 +145,7 @@ impl Node {
         Ok(())
     }
 
-    /// Where its host's instances lie.
+    /// Returns the directory of its host's instances.
     pub(crate) fn instances(&self) -> PathBuf {
         self.directory.join("d/bodies")
     }
@@ -160,26 +159,25 @@ impl Node {
         Ok(())
     }
 
-    /// Its process.
     pub(crate) fn pid(&self) -> Result<u32> {
         Ok(self.process.as_ref().context("the node does not run")?.id())
     }
 
-    /// How its process has ended, if it has.
+    /// Returns the exit status of its process, if that has exited.
     pub(crate) fn ended(&mut self) -> Option<ExitStatus> {
         self.process.as_mut()?.try_wait().ok().flatten()
     }
 
-    /// Kills its process at once. The answer is how it ended, if there was one: it may have before.
+    /// Kills its process. Returns the exit status, if there was a process, which may have exited earlier.
     pub(crate) fn kill(&mut self) -> Result<Option<ExitStatus>> {
         let Some(mut process) = self.process.take() else { return Ok(None) };
         if self.extra_node {
-            // A group of its own. It may have ended.
+            // It has its own process group, which may have exited already.
             let _ = kill_process_group(Pid::from_child(&process), Signal::KILL);
         }
         process.kill()?;
         if self.wall_clock.is_some() {
-            // Before its number can be another one's.
+            // Clean up before `wait` lets the pid be reused.
             wall_clock::sweep(process.id());
         }
         Ok(Some(process.wait()?))
@@ -196,7 +194,7 @@ impl Node {
         ensure!(self.process.is_none(), "the node still runs");
         if let Some(apart) = &self.apart {
             if let Some(hypervisor) = &self.hypervisor {
-                // It is back in a moment; until then it starts nothing. It may be just on its way.
+                // libvirtd restarts in a moment, and starts no guest until then. It may be restarting already.
                 let _ = hypervisor.kill_daemon();
             }
             power::cut(&self.directory)?;
@@ -219,7 +217,7 @@ impl Node {
         self.driver_in(&self.real_state)
     }
 
-    /// The one process of ours that holds the lock of a driver's state.
+    /// Returns the pid of the driver that has the lock file in this state directory open.
     fn driver_in(&self, state: &Path) -> Option<Pid> {
         let lock = state.join("lock");
         let processes = std::fs::read_dir("/proc").ok()?.flatten();
@@ -227,12 +225,11 @@ impl Node {
         pids.into_iter().filter(|pid| is_driver(*pid, &lock)).find_map(Pid::from_raw)
     }
 
-    /// The file at which its actors panic.
+    /// Returns the file whose creation makes its actors panic.
     pub(crate) fn panics(&self) -> PathBuf {
         self.directory.join("panics")
     }
 
-    /// Its log.
     pub(crate) fn log_file(&self) -> PathBuf {
         self.directory.join("node.log")
     }
@@ -248,7 +245,7 @@ fn is_driver(pid: i32, lock: &Path) -> bool {
 
 impl Drop for Node {
     fn drop(&mut self) {
-        // A process that waits for a frozen disk does not end.
+        // A process that is blocked on a frozen disk cannot exit.
         if let Some(disk) = &self.disk {
             let _ = disk.thaw();
         }
@@ -258,7 +255,7 @@ impl Drop for Node {
             let _ = kill_process(driver, Signal::KILL);
         }
         if self.apart.is_some() {
-            // Its disk is in use as long as anything runs there.
+            // The disk is busy as long as any process runs on the host.
             let _ = power::cut(&self.directory);
         }
     }

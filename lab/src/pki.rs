@@ -1,5 +1,5 @@
-//! Certificates for the hypervisors of a lab, as an operator's own authority would issue them: what
-//! one daemon says to another, and what is copied of a guest, is encrypted.
+//! Certificates for a lab's hypervisors, as an operator's own CA would issue them. They encrypt libvirt's RPC and the
+//! migration of guests.
 
 use std::{net::Ipv4Addr, path::Path};
 
@@ -9,7 +9,7 @@ use rcgen::{
     KeyUsagePurpose,
 };
 
-/// The authority of one lab.
+/// The CA of one lab.
 #[derive(Debug)]
 pub(crate) struct Pki {
     certificate: String,
@@ -27,8 +27,8 @@ impl Pki {
         Ok(Pki { certificate, issuer: Issuer::new(params, key) })
     }
 
-    /// Writes what the daemon at `address` and its guests' processes look for: libvirt and QEMU have
-    /// names of their own for the same files.
+    /// Writes the certificates for the daemon at `address`. libvirt and QEMU expect the same files under different
+    /// names.
     pub(crate) fn write(&self, directory: &Path, address: Ipv4Addr) -> Result<()> {
         let key = KeyPair::generate()?;
         let mut params = CertificateParams::new(vec![address.to_string()])?;

@@ -1,4 +1,4 @@
-//! The power of a host: what runs on one is ended all at once, and that it has ended is read back.
+//! Simulates a host's power cut: kills all its processes, and verifies that they have exited.
 
 use std::{
     path::{Path, PathBuf},
@@ -8,14 +8,14 @@ use std::{
 use anyhow::{Result, ensure};
 use rustix::process::{Pid, Signal, kill_process};
 
-/// What runs on a host, by the first fifteen letters of its programs. Its libvirtd is left: it starts
-/// nothing by itself, and a real one would be back after the boot.
+/// The process names to kill, truncated to 15 characters. libvirtd is spared: it starts nothing by itself, and a real
+/// one would be back after the boot.
 const PROGRAMS: &[&str] = &["novacron", "novacron-driver", "novacron-guard", "qemu-system-x86"];
 
-/// Cuts the power of the host that lies in `directory`; the answer is how many processes were ended.
+/// Cuts the power of the host in `directory`. Returns the number of killed processes.
 ///
 /// # Errors
-/// When some have not ended after a minute.
+/// If some have not exited after a minute.
 pub fn cut(directory: &Path) -> Result<usize> {
     const PATIENCE: Duration = Duration::from_secs(60);
     let (begun, mut ended) = (Instant::now(), 0);
@@ -45,7 +45,7 @@ fn is_on(pid: i32, directory: &Path) -> bool {
     if !PROGRAMS.contains(&program.trim_end()) {
         return false;
     }
-    // One that has ended and was not buried yet has no arguments and no directory.
+    // A zombie has no arguments and no working directory, so it does not count.
     let inside =
         std::fs::read_link(process.join("cwd")).is_ok_and(|cwd| cwd.starts_with(directory));
     let arguments = std::fs::read(process.join("cmdline")).unwrap_or_default();

@@ -2,19 +2,19 @@
 
 use std::{ffi::OsString, path::PathBuf};
 
-/// Where programs are looked for: an ordinary user's path has no directories for root.
+/// Returns PATH with the sbin directories, which an ordinary user's PATH lacks.
 pub(crate) fn path() -> OsString {
     let mut path = std::env::var_os("PATH").unwrap_or_default();
     path.push(":/usr/sbin:/sbin");
     path
 }
 
-/// Where a program is, if it is installed.
+/// Returns a program's path, if it is installed.
 pub(crate) fn find(program: &str) -> Option<PathBuf> {
     std::env::split_paths(&path()).map(|at| at.join(program)).find(|at| at.exists())
 }
 
-/// Says which of these programs is not installed.
+/// Fails with the name of the first missing program.
 pub(crate) fn require(programs: &[&str]) -> Result<(), String> {
     match programs.iter().find(|program| find(program).is_none()) {
         None => Ok(()),

@@ -1,5 +1,5 @@
-//! QEMU as a lab's hosts run it: every guest's process says itself, in a file of its host, when its guest
-//! begins to execute and when it has stopped. Nobody whom a test may kill stands between.
+//! A wrapper for QEMU. Each QEMU process itself records, in a file on its host, when its guest starts and stops
+//! running. So no process that a test may kill is involved.
 
 use std::{
     fs::Permissions,
@@ -11,21 +11,21 @@ use anyhow::{Context, Result};
 
 use crate::programs;
 
-/// What libvirtd looks for in its path.
+/// The name that libvirtd looks for in its PATH.
 const PROGRAM: &str = "qemu-system-x86_64";
 
-/// Where a daemon finds it: in its own `/etc/libvirt`, at the same place on every host, since the path of
-/// the program travels with a guest.
+/// The wrapper's directory, in each daemon's own `/etc/libvirt`. It is the same on every host, since the emulator's
+/// path migrates with a guest.
 pub(crate) const DIRECTORY: &str = "/etc/libvirt/bin";
 
-/// Where guests' processes write, as they see it.
+/// The directory of the records, as QEMU sees it.
 const RECORDS: &str = "/var/log/libvirt/witness";
 
-/// The same process becomes the real QEMU, so its pid is the one that libvirt knows. The numbers are what
-/// no other guest of the lab has: the VM, the process, and when it began (pids come again).
+/// The wrapper execs the real QEMU, so its pid is the one that libvirt knows. A record's name is unique in the lab: VM,
+/// pid and start time, since pids are reused.
 ///
-/// A guest with `g.witness=1` among its kernel's arguments has one disk more, the same file on every host
-/// and never locked. Its place is far above those that libvirt gives away, and the same everywhere.
+/// A guest with `g.witness=1` on its kernel command line gets an extra disk, which is the same unlocked file on every
+/// host. Its PCI address is fixed, far above those that libvirt assigns.
 const SCRIPT: &str = r#"#!/bin/sh
 before= vm= ledger=
 for word; do
@@ -46,15 +46,15 @@ fi
 exec "@REAL@" -trace vm_state_notify -D "@RECORDS@/$vm.$$.$(date +%s%N)" "$@"
 "#;
 
-/// How large a guest's ledger is, bytes: room for more ticks than a test takes.
+/// The size of a guest's ledger, enough for more ticks than any test needs.
 const LEDGER_BYTES: u64 = 32 << 20;
 
-/// Lets the libvirtd whose files lie in `directory` find it. Guests' ledgers lie in `ledgers`.
+/// Installs the wrapper for the libvirtd in `directory`. Guests' ledgers are stored in `ledgers`.
 pub(crate) fn install(directory: &Path, ledgers: &Path) -> Result<()> {
     let real = programs::find(PROGRAM).with_context(|| format!("there is no {PROGRAM}"))?;
     for written in [&*records(directory), ledgers] {
         std::fs::create_dir_all(written)?;
-        // By a user of its own.
+        // QEMU writes there as its own user.
         std::fs::set_permissions(written, Permissions::from_mode(0o1777))?;
     }
     let script = SCRIPT
@@ -69,12 +69,12 @@ pub(crate) fn install(directory: &Path, ledgers: &Path) -> Result<()> {
     Ok(std::fs::set_permissions(&program, Permissions::from_mode(0o755))?)
 }
 
-/// Where the records of a host's guests lie.
+/// Returns the directory with the records of a host's guests.
 pub(crate) fn records(directory: &Path) -> PathBuf {
     directory.join("log/witness")
 }
 
-/// The record of which processes of a host have ended, and when at the latest; the reaper keeps it.
+/// Returns the file in which the reaper records when a host's processes had exited.
 pub(crate) fn ends(directory: &Path) -> PathBuf {
     directory.join("log/ends")
 }

@@ -1,4 +1,4 @@
-//! What hosts have written down of the guests that they executed.
+//! The hosts' records of when they ran which guests.
 
 pub(crate) mod ledger;
 pub(crate) mod witness;
@@ -11,25 +11,25 @@ use drivers::simulator::{self, Execution};
 use crate::node::Node;
 use witness::ExecutionHistory;
 
-/// Where hosts write it down, each with its name.
+/// The names and record directories of all hosts.
 #[derive(Clone, Debug)]
 pub struct HostRecords {
-    /// Simulated hosts that are apart from their nodes.
+    /// Simulated hosts in separate processes.
     simulated: Vec<(String, PathBuf)>,
     /// Real hypervisors.
     real: Vec<(String, PathBuf)>,
 }
 
-/// What one host has written down of one VM's guest.
+/// One host's records of one VM's guest.
 #[derive(Clone, Debug)]
 pub struct Told {
-    /// The host.
+    /// The host's name.
     pub host: String,
-    /// The VM.
+    /// The VM's id.
     pub vm: String,
-    /// When it executed the guest, in order. The clock is the same for all hosts that can execute it.
+    /// The intervals in which it ran the guest, in order. All hosts that can run the guest use the same clock.
     pub executions: Vec<Execution>,
-    /// The fences under which calls were carried out. Of real guests nobody has written them down.
+    /// The fences of the driver's calls. `None` for real guests, whose fences are not recorded.
     pub fences: Option<Vec<u64>>,
 }
 
@@ -48,10 +48,10 @@ impl HostRecords {
         HostRecords { simulated, real }
     }
 
-    /// What they have written down so far.
+    /// Reads the records so far.
     ///
     /// # Errors
-    /// When it cannot be read.
+    /// If they cannot be read.
     pub fn read(&self) -> Result<Vec<Told>> {
         let mut all = Vec::new();
         for (host, state) in &self.simulated {

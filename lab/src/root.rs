@@ -1,4 +1,4 @@
-//! Where a lab lies.
+//! A lab's root directory.
 
 use std::{
     fs::Permissions,
@@ -11,19 +11,19 @@ use anyhow::{Context, Result};
 
 use crate::{cleanup, disk};
 
-/// The directory in which all of a lab lies; removed when dropped.
+/// The directory with all files of a lab; removed when dropped.
 pub(crate) struct Root {
     directory: tempfile::TempDir,
     is_shared: bool,
-    /// When this ends, somebody looks after what is left.
+    /// When this pipe closes, a helper process cleans up any leftovers.
     _alive: ChildStdin,
 }
 
 impl Root {
     pub(crate) fn make(programs: &Path) -> Result<Root> {
-        // Short: QEMU's sockets lie in it.
+        // A short path, since QEMU's sockets are in it.
         let root = tempfile::Builder::new().prefix("nc").tempdir_in("/tmp")?;
-        // QEMU's user passes through it.
+        // QEMU's user must be able to traverse it.
         std::fs::set_permissions(root.path(), Permissions::from_mode(0o711))?;
         std::fs::write(root.path().join(cleanup::OWNER), std::process::id().to_string())?;
         Ok(Root { directory: root, is_shared: false, _alive: attend(programs)? })
@@ -33,7 +33,7 @@ impl Root {
         self.directory.path()
     }
 
-    /// Lets those who have mounts of their own see what is mounted in it from now on, and what is no more.
+    /// Makes it a shared mount, so that later mounts and unmounts propagate to other mount namespaces.
     pub(crate) fn share(&mut self) -> Result<()> {
         let path = self.path();
         disk::tool(Command::new("mount").arg("--bind").args([path, path]))?;
@@ -42,8 +42,8 @@ impl Root {
     }
 }
 
-/// Starts a process that waits until this one has ended, and then ends what it left behind. It is in a group of its own:
-/// who kills a run kills the run's group.
+/// Starts a helper that cleans up after this process has exited. It has its own process group, since a run is killed by
+/// its group.
 fn attend(programs: &Path) -> Result<ChildStdin> {
     const WAIT: &str = r#"cat >/dev/null; exec "$0" --down"#;
     let mut attendant = Command::new("sh")
@@ -62,7 +62,7 @@ fn attend(programs: &Path) -> Result<ChildStdin> {
 impl Drop for Root {
     fn drop(&mut self) {
         if self.is_shared {
-            // Lazily: somebody may still end.
+            // Unmount lazily: some processes may still be exiting.
             let _ = disk::tool(Command::new("umount").arg("--lazy").arg(self.path()));
         }
     }

@@ -1,19 +1,19 @@
-//! What libvirt's daemons say to each other when a guest moves, and what can befall it.
+//! The RPC messages between libvirt daemons during a migration, and their faults.
 
 use std::{fmt, str::FromStr, time::Duration};
 
 use anyhow::{Context, Error, Result, bail};
 
-/// What the source's daemon asks the target's to do.
+/// A procedure that the source's daemon calls on the target's.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Procedure {
-    /// Make ready for the guest: its QEMU is started there.
+    /// Prepares for the guest, and starts its QEMU on the target.
     Prepare,
-    /// The guest has been copied: take it over.
+    /// Takes over the guest after it has been copied.
     Finish,
 }
 
-/// Whether it is asked or answered.
+/// The direction of a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Side {
     /// From the source to the target.
@@ -22,44 +22,44 @@ pub enum Side {
     Reply,
 }
 
-/// A message that a strike can be aimed at.
+/// A message that a fault can target.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Message {
-    /// What is asked.
+    /// The procedure that it belongs to.
     pub procedure: Procedure,
-    /// Whether it is the question.
+    /// Whether it is the call or the reply.
     pub side: Side,
 }
 
-/// What befalls a message.
+/// The fault of a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Blow {
-    /// The connection is closed in its place.
+    /// The connection is closed instead of delivering it.
     Drop,
-    /// It and what follows comes so much later.
+    /// It and the following messages are delayed by this time.
     Hold(Duration),
-    /// Neither it nor anything after it comes, in both directions, and the connection stays open.
+    /// Blackhole: the connection stays open, but delivers nothing more in either direction.
     Hole,
 }
 
-/// A blow at a message, once.
+/// A fault that is injected into one message, once.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Strike {
-    /// What befalls it.
+    /// The kind of fault.
     pub blow: Blow,
-    /// Which one.
+    /// The targeted message.
     pub message: Message,
 }
 
-/// The bytes of a message that say what it is: its length, four bytes, which counts itself; program,
-/// version, procedure, type, serial and status.
+/// The size of a message's header. It has seven words of four bytes: length (including itself), program, version,
+/// procedure, type, serial and status.
 pub const HEADER_BYTES: usize = 28;
 
 /// The longest message that libvirt sends, bytes.
 pub const MESSAGE_BYTES_MAX: usize = 32 << 20;
 
 impl Message {
-    /// Which of them a message is, by its header, if it is one.
+    /// Identifies a message by its header; `None` for all other messages.
     #[must_use]
     pub fn of(header: &[u8; HEADER_BYTES]) -> Option<Message> {
         const REMOTE: u32 = 0x2000_8086;
@@ -138,7 +138,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn strikes_are_what_they_say() {
+    fn faults_round_trip_through_text() {
         for text in ["drop prepare call", "hold-4000ms finish reply", "hole finish call"] {
             assert_eq!(text.parse::<Strike>().unwrap().to_string(), text);
         }
@@ -171,7 +171,7 @@ mod tests {
             (0x2000_8086, 306, 1, message(Procedure::Finish, Side::Reply)),
             (0x2000_8086, 306, 2, None),
             (0x2000_8086, 305, 0, None),
-            // Whether the other side is there.
+            // The keepalive program.
             (0x6b65_6570, 306, 0, None),
         ] {
             assert_eq!(header(program, procedure, kind), wanted, "{program:x} {procedure} {kind}");

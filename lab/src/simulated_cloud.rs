@@ -1,5 +1,5 @@
-//! A simulated cloud that all nodes of a cluster rent from, over HTTP on this machine. It lives in the process that tests:
-//! whatever befalls the nodes, it knows what is billed.
+//! A simulated cloud that all nodes of a cluster rent from, over HTTP on this machine. It runs in the test's process,
+//! so it knows what is billed whatever happens to the nodes.
 
 use std::{collections::BTreeMap, net::Ipv4Addr, sync::Arc, time::Duration};
 
@@ -14,23 +14,23 @@ use axum::{
 use cloud::{Fault, Simulated};
 use tokio::{net::TcpListener, task::JoinHandle};
 
-/// So many of a hundred requests have a fault drawn for them.
+/// The share of requests that get a random fault.
 const FAULTS_PERCENT: u8 = 16;
 
-/// A provider with the habits of a vendor, as far as they matter to whoever must rent once and forget nothing.
+/// A provider with those behaviours of a real vendor that can cause duplicate or leaked machines.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Vendor {
     /// Its name, and that of the provider.
     pub name: &'static str,
-    /// Whether a second request with one key is answered with the same machine. Elsewhere who asks twice rents twice.
+    /// Whether it supports idempotency keys. Otherwise a repeated request rents a second machine.
     keeps_keys: bool,
-    /// How long listings lack a new machine.
+    /// How long a new machine is missing from listings.
     late: Duration,
-    /// Whether a network card, an address or a disk is left of each machine.
+    /// Whether a deleted machine leaves a NIC, an address or a disk behind.
     leaves_parts: bool,
 }
 
-/// The vendors that there are.
+/// All simulated vendors.
 pub static VENDORS: [Vendor; 5] = [
     vendor("aws", true, 5, false),
     vendor("azure", true, 1, true),
@@ -46,11 +46,11 @@ const fn vendor(name: &'static str, keeps_keys: bool, late_s: u64, leaves_parts:
 /// A region of a vendor.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct VendorRegion {
-    /// The vendor.
+    /// The vendor's name.
     pub vendor: &'static str,
     /// The region's name, which no other vendor has.
     pub name: String,
-    /// Whether who asks twice for a machine gets one.
+    /// Whether a repeated request returns the same machine.
     pub keeps_keys: bool,
 }
 
@@ -64,7 +64,7 @@ pub struct SimulatedCloud {
 }
 
 impl Vendor {
-    /// The first regions that it has.
+    /// Returns its first `count` regions.
     pub fn regions(&self, count: usize) -> impl Iterator<Item = VendorRegion> {
         let (vendor, keeps_keys) = (self.name, self.keeps_keys);
         let name = move |number: usize| format!("{vendor}-{number}");
@@ -81,10 +81,10 @@ impl Vendor {
 }
 
 impl SimulatedCloud {
-    /// Starts it with so many regions of each vendor, on a port of its own.
+    /// Starts the cloud on a free port, with `regions_each` regions for each vendor.
     ///
     /// # Errors
-    /// When it cannot listen.
+    /// If it cannot listen.
     pub async fn start(regions_each: usize) -> Result<SimulatedCloud> {
         let open = |vendor: &'static Vendor| {
             let regions = vendor.regions(regions_each);
@@ -108,15 +108,15 @@ impl SimulatedCloud {
         format!("{}{habit}", self.url)
     }
 
-    /// Has each region lose so many answers to changes, before anything else goes wrong there.
+    /// Makes each region drop its responses to `count` changes, before any other fault.
     pub fn lose_answers(&self, count: usize) {
         for region in self.regions.values() {
             (0..count).for_each(|_| region.plant(Fault::LoseAnswer));
         }
     }
 
-    /// Has each region go through every fault, each in another order, and have more of them by chance. The first answer to a
-    /// change is lost everywhere.
+    /// Schedules every fault in each region, each in a different order, plus random ones. Every region drops its first
+    /// response to a change.
     pub fn misbehave(&self, seed: u64) {
         for (region, number) in self.regions.values().zip(1_u8..) {
             let [first, mut others @ ..] = Fault::EACH;
@@ -128,7 +128,7 @@ impl SimulatedCloud {
         }
     }
 
-    /// The regions that have not gone through all of it yet, each with what is still to come.
+    /// Returns the regions that still have scheduled faults, with those faults.
     #[must_use]
     pub fn spared(&self) -> Vec<String> {
         let left = self.regions.iter().map(|(name, region)| (name, region.planted()));
@@ -136,7 +136,7 @@ impl SimulatedCloud {
         left.map(|(name, faults)| format!("{name} {faults:?}")).collect()
     }
 
-    /// Takes one of the spot machines back, if there is one.
+    /// Preempts a random spot machine. Returns whether there was one.
     pub fn take_back(&self, random: &mut fastrand::Rng) -> bool {
         let all = self
             .regions
@@ -147,12 +147,12 @@ impl SimulatedCloud {
         chosen.inspect(|(region, machine)| region.take_back(machine)).is_some()
     }
 
-    /// Has nothing more go wrong. Listings are late all the same.
+    /// Stops all faults. Listings still lag.
     pub fn calm(&self) {
         self.regions.values().for_each(Simulated::calm);
     }
 
-    /// The ids of the VMs for which the machines were rented that cost money, one for each machine, in their order.
+    /// Returns the VM id of each billed machine, sorted.
     #[must_use]
     pub fn billed(&self) -> Vec<String> {
         let machines = self.regions.values().flat_map(Simulated::billed);
@@ -162,7 +162,7 @@ impl SimulatedCloud {
         vms
     }
 
-    /// How many machines were rented although there was one for the same order.
+    /// Returns how many machines were rented for an order that already had one.
     #[must_use]
     pub fn doubled(&self) -> u64 {
         self.regions.values().map(Simulated::doubled).sum()

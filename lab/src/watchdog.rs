@@ -1,6 +1,6 @@
-//! A watchdog of a host of its own: a file that the guard opens as it would the machine's device, and that cuts
-//! the host's power when it was not written to in time. The kernel hands what is done to the file to this process,
-//! ioctls too, since a file system of ours is mounted on it (FUSE, as in linux/fuse.h).
+//! A simulated watchdog for one host. The guard opens a file like the real device, and the host's power is cut if it is
+//! not written in time. The file is a FUSE mount (see linux/fuse.h), so this process gets all operations on it,
+//! including ioctls.
 
 use std::{
     fs::{File, OpenOptions},
@@ -24,26 +24,26 @@ use rustix::{
 use crate::power;
 
 const WDIOC_SETTIMEOUT: Opcode = opcode::read_write::<i32>(b'W', 6);
-/// What it can do: `struct watchdog_info`, ten words.
+/// Reads `struct watchdog_info`, which has ten words.
 const WDIOC_GETSUPPORT: Opcode = opcode::read::<[u32; 10]>(b'W', 0);
-/// To go on counting when it is closed without a word.
+/// `WDIOF_MAGICCLOSE`: the timer keeps running if the device is closed without the magic character.
 const MAGIC_CLOSE: u32 = 0x0100;
 
-/// What the device does.
+/// The state of the device.
 #[derive(Default)]
 struct Counter {
     timeout: Duration,
-    /// When it was last written to; none while it does not count.
+    /// The time of the last keepalive; `None` while the timer is stopped.
     heard: Option<Instant>,
-    /// Whether the last byte said that closing it ends the counting.
+    /// Whether the last write had the magic character, so that closing stops the timer.
     may_close: bool,
     /// How often it has cut the host's power.
     resets: usize,
-    /// Whether it stops counting whenever it is closed, as some do.
+    /// Whether any close stops the timer, as on some real devices.
     forgets: bool,
 }
 
-/// A device; it is gone when dropped.
+/// A watchdog device; removed when dropped.
 pub struct Watchdog {
     path: PathBuf,
     counter: Arc<Mutex<Counter>>,
@@ -51,21 +51,21 @@ pub struct Watchdog {
 }
 
 impl Watchdog {
-    /// Whether this machine lets one be made.
+    /// Whether this machine has FUSE.
     #[must_use]
     pub fn is_possible() -> bool {
         Path::new("/dev/fuse").exists()
     }
 
-    /// Makes the one of the host that lies in `host`.
+    /// Creates the device of the host in the directory `host`.
     ///
     /// # Errors
-    /// When it cannot be mounted.
+    /// If it cannot be mounted.
     pub fn make(host: &Path) -> Result<Watchdog> {
         Watchdog::with(host, Counter::default())
     }
 
-    /// The same of a kind that stops counting whenever it is closed, also by the end of who opened it.
+    /// Creates a device whose timer stops on any close, even when the process that opened it dies.
     ///
     /// # Errors
     /// As [`Watchdog::make`].
@@ -97,13 +97,13 @@ impl Watchdog {
         Ok(Watchdog { path, counter, dropped })
     }
 
-    /// Where it is opened.
+    /// Returns the device's path.
     #[must_use]
     pub fn path(&self) -> &Path {
         &self.path
     }
 
-    /// Whether it cuts the host's power unless it hears of somebody.
+    /// Whether the timer is running.
     #[must_use]
     pub fn counts(&self) -> bool {
         lock(&self.counter).heard.is_some()
@@ -115,7 +115,7 @@ impl Watchdog {
         lock(&self.counter).resets
     }
 
-    /// The host has no power any more: it does not count before it is opened again.
+    /// Stops the timer after a power cut, until the device is opened again.
     pub(crate) fn power_off(&self) {
         lock(&self.counter).heard = None;
     }
@@ -124,7 +124,7 @@ impl Watchdog {
 impl Drop for Watchdog {
     fn drop(&mut self) {
         self.dropped.store(true, Ordering::Relaxed);
-        // Whoever still has it open finds it gone.
+        // A process that still has it open gets errors.
         let _ = unmount(&self.path, UnmountFlags::DETACH);
     }
 }
@@ -134,7 +134,7 @@ fn lock(counter: &Mutex<Counter>) -> MutexGuard<'_, Counter> {
 }
 
 impl Counter {
-    /// Whether it has heard of nobody for too long. It says so once.
+    /// Whether the timer has expired. Returns true only once for each expiry.
     fn fires(&mut self) -> bool {
         let fires = self.heard.is_some_and(|heard| heard.elapsed() > self.timeout);
         if fires {
@@ -159,7 +159,7 @@ impl Counter {
         const INIT: u32 = 26;
         const IOCTL: u32 = 39;
         match call.operation {
-            // Version 7.31, nothing of what is offered, and 64 bytes in all.
+            // Protocol 7.31 without optional features, 64 bytes in all.
             INIT => Ok(words(&[7, 31, 0, 0, 0, 4_096, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0])),
             GETATTR | SETATTR => Ok(attributes()),
             OPEN => {
@@ -198,7 +198,7 @@ impl Counter {
     }
 }
 
-/// What the kernel asks: `fuse_in_header`, and what follows it.
+/// A FUSE request: `fuse_in_header` and its body.
 struct Call<'a> {
     operation: u32,
     unique: [u8; 8],
@@ -220,10 +220,10 @@ impl Call<'_> {
     }
 }
 
-/// Answers the kernel until the file is gone.
+/// Serves FUSE requests until the file is unmounted.
 fn serve(mut kernel: File, counter: &Mutex<Counter>) {
     let mut buffer = vec![0; 1 << 16];
-    // One that was interrupted before it was read is asked for again.
+    // `read` retries after an interruption.
     while let Some(bytes) = read(&mut kernel, &mut buffer) {
         let Some(call) = Call::read(bytes) else { return };
         if is_silent(call.operation) {
@@ -235,7 +235,7 @@ fn serve(mut kernel: File, counter: &Mutex<Counter>) {
         };
         let length = u32::try_from(16 + said.len()).unwrap_or(u32::MAX);
         let head = [length.to_ne_bytes(), error.to_ne_bytes()].concat();
-        // One that nobody waits for any more is none of ours.
+        // This fails if the request was aborted, which is harmless.
         let _ = kernel.write_all(&[&*head, &call.unique, &said].concat());
     }
 }
@@ -251,7 +251,7 @@ fn read<'a>(kernel: &mut File, buffer: &'a mut [u8]) -> Option<&'a [u8]> {
     }
 }
 
-/// Whether nobody waits for an answer: what is forgotten or interrupted.
+/// Whether a request needs no reply: `FORGET`, `INTERRUPT` and `BATCH_FORGET`.
 fn is_silent(operation: u32) -> bool {
     matches!(operation, 2 | 36 | 42)
 }
@@ -260,7 +260,7 @@ fn words(words: &[u32]) -> Vec<u8> {
     words.iter().flat_map(|word| word.to_ne_bytes()).collect()
 }
 
-/// `fuse_attr_out` of a file with nothing in it that only root may use.
+/// Returns `fuse_attr_out` for an empty file that only root may use.
 fn attributes() -> Vec<u8> {
     const MODE: usize = 4 + 15;
     const LINKS: usize = MODE + 1;

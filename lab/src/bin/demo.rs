@@ -57,7 +57,7 @@ fn main() -> ExitCode {
     }
 }
 
-/// Says what is done, and then how long it took.
+/// Prints each step with its duration.
 struct Steps(Instant);
 
 impl Steps {
@@ -67,7 +67,7 @@ impl Steps {
     }
 }
 
-/// At any moment Ctrl-C drops the cluster, and that ends everything it has started.
+/// Runs the demo. Ctrl-C drops the cluster at any moment, which stops all its processes.
 async fn demo_until_interrupted(arguments: &Arguments) -> Result<()> {
     tokio::select! {
         ended = demo(arguments) => ended,

@@ -1,4 +1,4 @@
-//! A simulated host's driver as a process of its own, and its guard. It takes what other drivers take.
+//! The driver and guard of a simulated host, as a separate process. It takes the same options as other drivers.
 #![allow(clippy::print_stderr, reason = "what a driver says goes to its log")]
 
 use std::{net::SocketAddr, path::PathBuf, process::ExitCode, sync::Arc, time::Duration};
@@ -45,15 +45,15 @@ struct Arguments {
     pools: Vec<String>,
 }
 
-/// What one is like: slow enough for much to happen meanwhile, and some calls so slow that whoever made them may
-/// be the host's owner no more.
+/// Calls are slow enough to overlap with faults. Some are so slow that the calling node may have lost the host
+/// meanwhile.
 const LATENCY_MS_MAX: u64 = 50;
 const SLOW_PER_MILLE: u64 = 50;
-/// The same where it is planted that hosts ignore fences: only a call that outlives its owner shows that.
+/// More slow calls when the bug `IgnoresFence` is injected: only a call that outlives its lease reveals it.
 const SLOW_WITHOUT_FENCES_PER_MILLE: u64 = 250;
 const COPY_MS: u64 = 1_000;
 
-/// What its log says of guests that were made to crash, and then how many.
+/// The start of the log line with the number of crashed guests.
 const CRASHED: &str = "guests that crashed: ";
 
 #[tokio::main]
@@ -88,7 +88,7 @@ async fn run(arguments: Arguments) -> Result<()> {
         copy_ms: COPY_MS,
         address: Some(address.to_string()),
         guard: Some(arguments.guard.clone()),
-        // Room for all that hours of a fault test leave.
+        // Enough for all the VMs that hours of a fault test leave behind.
         capacity: Capacity { cpu_millicores: 4_000_000, ..whole.capacity },
         ..whole
     };
@@ -107,7 +107,7 @@ async fn run(arguments: Arguments) -> Result<()> {
     Ok(())
 }
 
-/// Ends guests when their time is over, as guards do.
+/// Ends guests whose lease has expired, as a guard does.
 async fn look_at_the_time(host: &Simulator) {
     loop {
         tokio::time::sleep(Duration::from_millis(100)).await;
@@ -115,7 +115,7 @@ async fn look_at_the_time(host: &Simulator) {
     }
 }
 
-/// All guests crash whenever it is signalled, and how many is told.
+/// Crashes all guests on each SIGUSR1, and logs their number.
 async fn crash_guests(host: &Simulator) -> std::io::Result<()> {
     let mut signals = signal(SignalKind::user_defined1())?;
     while signals.recv().await.is_some() {
@@ -124,13 +124,13 @@ async fn crash_guests(host: &Simulator) -> std::io::Result<()> {
     Ok(())
 }
 
-/// Answers as guards do.
+/// Serves the guard's protocol.
 async fn guard_it(host: &Arc<Simulator>, listener: UnixListener) -> std::io::Result<()> {
     loop {
         let (stream, _) = listener.accept().await?;
         let host = host.clone();
         tokio::spawn(async move {
-            // Whoever asks sees that nothing was answered.
+            // After an error or timeout, the client sees that it got no response.
             let _ = tokio::time::timeout(Duration::from_secs(1), answer(&host, stream)).await;
         });
     }

@@ -1,5 +1,5 @@
-//! `novacron-lab-power DIRECTORY`: the fencing agent of a lab's host. Exits with 0 after it has seen that
-//! nothing runs on the host any more.
+//! `novacron-lab-power DIRECTORY`: the fencing agent of a lab's host. Exits with 0 once it has verified that nothing
+//! runs on the host.
 
 use std::{path::PathBuf, process::ExitCode};
 

@@ -1,9 +1,9 @@
-//! `novacron-lab-reaper FILE ENDS COMMAND…`: keeps a command running, as an init system does, until FILE
-//! exists, and collects every process that it leaves behind. Of each it writes into ENDS, at once, when it
-//! was certainly gone: `PID MICROSECONDS`, since 1970.
+//! `novacron-lab-reaper FILE ENDS COMMAND…`: a subreaper. It restarts a killed command, as an init system does, until
+//! FILE exists. It reaps all descendants, and at once appends a line for each to ENDS: `PID MICROSECONDS`, the Unix
+//! time by which it had certainly exited.
 //!
-//! QEMU detaches itself. Without this its zombies wait for PID 1, which in a container may take
-//! seconds, and libvirt waits with them. Once FILE exists it kills whatever is left, and ends when nothing is.
+//! QEMU daemonizes. Without this its zombies would wait for PID 1, which in a container may take seconds, and libvirt
+//! would wait too. Once FILE exists, the reaper kills all remaining processes and then exits.
 
 use std::{
     ffi::OsString,
@@ -16,7 +16,7 @@ use std::{
 
 use rustix::process::{Pid, Signal, WaitOptions};
 
-/// Before the command is started again.
+/// The delay before a restart.
 const PAUSE: Duration = Duration::from_millis(300);
 
 fn main() -> ExitCode {
@@ -30,7 +30,7 @@ fn main() -> ExitCode {
     let arguments: Vec<OsString> = arguments.collect();
     let me = rustix::process::getpid();
     let ready = rustix::process::set_child_subreaper(Some(me));
-    // When the lab is killed, its hypervisors go too.
+    // If the lab is killed, its hypervisors die too.
     let tied = rustix::process::set_parent_process_death_signal(Some(Signal::KILL));
     if ready.is_err() || tied.is_err() {
         return ExitCode::FAILURE;
@@ -42,10 +42,10 @@ fn main() -> ExitCode {
     let mut code = ExitCode::SUCCESS;
     while let Ok(ended) = rustix::process::wait(WaitOptions::empty()) {
         let Some((pid, status)) = ended else { continue };
-        // An end that could not be noted is one that nobody may rely on: the guest counts as running.
+        // If the exit cannot be recorded, the guest counts as running, which is the safe side.
         let _ = note(&mut ends, pid);
         if until.exists() {
-            // Whoever started them is gone, or about to go.
+            // The lab is shutting down.
             end_children();
         }
         if pid != main {
@@ -55,7 +55,7 @@ fn main() -> ExitCode {
             continue;
         }
         code = ExitCode::FAILURE;
-        // One that was killed is started again; one that cannot start says so by its own code.
+        // Restart only after a signal. A command that cannot start exits with a code.
         if status.signaled() && !until.exists() {
             std::thread::sleep(PAUSE);
             match start() {
@@ -68,7 +68,7 @@ fn main() -> ExitCode {
     code
 }
 
-/// Kills what is left: guests, and QEMUs that libvirt only asked what they can do.
+/// Kills the remaining children: guests, and the QEMUs with which libvirt probes capabilities.
 fn end_children() {
     let children = std::fs::read_to_string("/proc/thread-self/children").unwrap_or_default();
     for child in children.split_whitespace().filter_map(|pid| Pid::from_raw(pid.parse().ok()?)) {
@@ -78,6 +78,6 @@ fn end_children() {
 
 fn note(ends: &mut File, pid: Pid) -> std::io::Result<()> {
     let now = SystemTime::now().duration_since(UNIX_EPOCH).map_err(std::io::Error::other)?;
-    // One write: what is read is whole lines.
+    // A single write, so that readers see only whole lines.
     ends.write_all(format!("{pid} {}\n", now.as_micros()).as_bytes())
 }

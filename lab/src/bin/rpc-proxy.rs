@@ -1,7 +1,6 @@
-//! `novacron-lab-rpc-proxy LISTEN CONNECT PKI STRIKE STRUCK`: carries what libvirt daemons say to the one at
-//! CONNECT, and strikes at a message once, as the file STRIKE says. Before it strikes it writes into the
-//! file STRUCK: `MICROSECONDS STRIKE`. Towards the callers it is the daemon, and towards the daemon a
-//! caller: PKI holds the host's certificates.
+//! `novacron-lab-rpc-proxy LISTEN CONNECT PKI STRIKE STRUCK`: proxies libvirt RPC to the daemon at CONNECT, and injects
+//! the fault in the file STRIKE into one message. Just before that, it writes `MICROSECONDS STRIKE` to the file STRUCK.
+//! It terminates TLS on both sides with the host's certificates in PKI.
 
 use std::{
     net::SocketAddr,
@@ -27,7 +26,7 @@ use tokio::{
 };
 use tokio_rustls::{TlsAcceptor, TlsConnector};
 
-/// What every connection shares.
+/// The state that all connections share.
 struct Proxy {
     daemon: SocketAddr,
     accept: TlsAcceptor,
@@ -43,7 +42,7 @@ async fn main() -> Result<()> {
     let [listen, daemon, pki, strike, proof] = &arguments[..] else {
         anyhow::bail!("usage: novacron-lab-rpc-proxy LISTEN CONNECT PKI STRIKE STRUCK");
     };
-    // When the lab is killed, it goes too.
+    // Die with the lab.
     rustix::process::set_parent_process_death_signal(Some(rustix::process::Signal::KILL))?;
     let (accept, connect) = ends(Path::new(pki))?;
     let strike = std::fs::read_to_string(strike)?.parse()?;
@@ -60,12 +59,12 @@ async fn main() -> Result<()> {
     loop {
         let (caller, _) = listener.accept().await?;
         let proxy = proxy.clone();
-        // A connection that fails is one that has ended; both sides see it.
+        // An error just closes the connection, which both sides notice.
         tokio::spawn(async move { proxy.carry(caller).await });
     }
 }
 
-/// The two ends of TLS: as the daemon, and as one that calls it.
+/// Returns the TLS server for callers, and the TLS client for the daemon.
 fn ends(pki: &Path) -> Result<(TlsAcceptor, TlsConnector)> {
     let certificate = |name: &str| CertificateDer::from_pem_file(pki.join(name));
     let key = |name: &str| PrivateKeyDer::from_pem_file(pki.join(name));
@@ -74,7 +73,7 @@ fn ends(pki: &Path) -> Result<(TlsAcceptor, TlsConnector)> {
         .with_protocol_versions(&[&TLS13])?
         .with_no_client_auth()
         .with_single_cert(vec![certificate("servercert.pem")?], key("serverkey.pem")?)?;
-    // libvirt takes the first thing that it can read for the daemon's consent.
+    // libvirt would mistake a session ticket for the daemon's confirmation byte.
     server.send_tls13_tickets = 0;
     let mut roots = RootCertStore::empty();
     roots.add(certificate("cacert.pem")?)?;
@@ -95,19 +94,19 @@ impl Proxy {
         let caller = self.accept.accept(caller).await?;
         let (mut calls, mut to_caller) = tokio::io::split(caller);
         let (mut replies, mut to_daemon) = tokio::io::split(daemon);
-        // The daemon says first, outside of any message, that it takes the caller's certificate.
+        // Before any message, the daemon sends one byte to accept the caller's certificate.
         let taken = replies.read_u8().await?;
         to_caller.write_u8(taken).await?;
         to_caller.flush().await?;
         let hole = AtomicBool::new(false);
-        // When one direction ends, both connections do.
+        // When one direction ends, close both connections.
         tokio::select! {
             ended = self.pump(&mut calls, &mut to_daemon, &hole) => ended,
             ended = self.pump(&mut replies, &mut to_caller, &hole) => ended,
         }
     }
 
-    /// Carries messages in one direction until the connection breaks or is to break.
+    /// Forwards messages in one direction until the connection fails or the fault drops it.
     async fn pump(
         &self,
         from: &mut (impl AsyncRead + Unpin),

@@ -1,5 +1,5 @@
-//! `novacron-lab-watchdog DIRECTORY`: has a watchdog device at DIRECTORY/watchdog until it is killed. It prints a line
-//! whenever it would reset the machine.
+//! `novacron-lab-watchdog DIRECTORY`: provides a watchdog device at DIRECTORY/watchdog until it is killed. It prints a
+//! line whenever it would reset the machine.
 #![allow(clippy::print_stdout, reason = "this is its answer")]
 
 use std::{path::PathBuf, process::ExitCode, time::Duration};

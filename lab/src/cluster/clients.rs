@@ -1,4 +1,4 @@
-//! How a cluster is asked.
+//! API clients for a lab's cluster.
 
 use std::time::{Duration, Instant};
 
@@ -11,15 +11,15 @@ use client::{
 use super::{Cluster, PATIENCE};
 
 impl Cluster {
-    /// A client of one node alone, which may be away: its calls soon give up.
+    /// Returns a client for a single node that may be down. Its deadline is 2 s.
     ///
     /// # Errors
-    /// Never, for an access that was written by `novacron init`.
+    /// Never, with an access file from `novacron init`.
     pub fn client_of(&self, node: usize) -> Result<Client> {
         self.client_with(vec![self.access.endpoints[node].clone()], Duration::from_secs(2))
     }
 
-    /// A client of one node alone, which must answer, however slow the machine is.
+    /// Returns a client for a single node, with a deadline long enough for a slow machine.
     ///
     /// # Errors
     /// As [`Cluster::client_of`].
@@ -45,7 +45,7 @@ impl Cluster {
         self.client_with(endpoints, Duration::from_secs(60))
     }
 
-    /// A client of these nodes' endpoints, whose calls take so long at most.
+    /// Returns a client with these endpoints and this deadline.
     ///
     /// # Errors
     /// As [`Cluster::client_of`].
@@ -61,10 +61,10 @@ impl Cluster {
         })?)
     }
 
-    /// Waits until a node answers a linearizable read.
+    /// Waits until a node serves a linearizable read.
     ///
     /// # Errors
-    /// When it does not in time, or has ended.
+    /// If the node exits or the timeout expires.
     pub async fn await_ready(&mut self, node: usize) -> Result<()> {
         let client = self.client_of(node)?;
         let begun = Instant::now();
@@ -81,19 +81,19 @@ impl Cluster {
         }
     }
 
-    /// The number of the node that leads, if one does.
+    /// Returns the leader's number, if there is a leader.
     ///
     /// # Errors
-    /// When nobody answers.
+    /// If no node responds.
     pub async fn leader(&self) -> Result<Option<usize>> {
         let leader = status(&self.client()?).await?.leader;
         Ok(leader.strip_prefix('n').and_then(|n| n.parse::<usize>().ok()).map(|n| n - 1))
     }
 
-    /// Waits until so many nodes vote, and any majority of them can go on alone.
+    /// Waits until there are `count` voters, any majority of which is a quorum.
     ///
     /// # Errors
-    /// When nobody answers, or they do not in time.
+    /// If no node responds or the timeout expires.
     pub async fn await_voters(&self, count: usize) -> Result<()> {
         let (client, begun) = (self.client()?, Instant::now());
         loop {
@@ -108,10 +108,10 @@ impl Cluster {
     }
 }
 
-/// Where the cluster stands.
+/// Returns the cluster's status.
 ///
 /// # Errors
-/// When nobody answers.
+/// If no node responds.
 pub async fn status(client: &Client) -> Result<v1::Cluster, client::Error> {
     let call = client.call(v1::GetClusterRequest::default(), async |channel, request| {
         ClustersClient::new(channel).get_cluster(request).await
@@ -119,7 +119,7 @@ pub async fn status(client: &Client) -> Result<v1::Cluster, client::Error> {
     call.await
 }
 
-/// When a step of an operation began, microseconds since 1970, if it did.
+/// Returns when a step of an operation began, microseconds since 1970; `None` if it has not.
 #[must_use]
 pub fn begun_us(operation: &v1::Operation, step: &str) -> Option<u64> {
     let begun = operation.steps.iter().find(|begun| begun.name == step)?;

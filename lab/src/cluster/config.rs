@@ -8,11 +8,11 @@ use std::{
 use super::options::{Pace, Traces};
 use crate::{apart::Apart, hypervisor::Hypervisor};
 
-/// What differs from node to node.
+/// The settings of one node.
 pub(crate) struct Config<'a> {
-    /// Which node it is, from 0.
+    /// The node's number, from 0.
     pub(crate) number: usize,
-    /// How many there are.
+    /// The number of nodes.
     pub(crate) nodes: usize,
     pub(crate) data: &'a Path,
     pub(crate) peer: SocketAddr,
@@ -20,33 +20,32 @@ pub(crate) struct Config<'a> {
     pub(crate) snapshot_entries: u64,
     /// Whether it drives a host.
     pub(crate) has_host: bool,
-    /// Its host, when that is a simulated one apart from it.
+    /// Its simulated host, if that is a separate process.
     pub(crate) apart: Option<&'a Apart>,
-    /// Its hypervisor: its host, or one more where that is simulated.
+    /// Its hypervisor: its only host, or a second one beside the simulated host.
     pub(crate) real: Option<Real<'a>>,
     /// The pool that all hosts see.
     pub(crate) pool: &'a Path,
     /// Where its host's guard listens, if it has one.
     pub(crate) guard: Option<PathBuf>,
-    /// How fast nodes expect each other to be.
     pub(crate) pace: Pace,
     /// Simulated hosts besides the first.
     pub(crate) more_hosts: usize,
-    /// From which level on it logs, as JSON.
+    /// The log level for JSON logs; `None` for the default log.
     pub(crate) json_log: Option<&'static str>,
-    /// Where it tells traces.
+    /// Where it exports traces.
     pub(crate) traces: Option<Traces>,
-    /// What cuts the power of every host, and where the hosts lie.
+    /// The fencing agent, and the directory that contains the hosts.
     pub(crate) agents: Option<(PathBuf, PathBuf)>,
 }
 
-/// What is told of a hypervisor.
+/// The settings of a real hypervisor.
 #[derive(Clone, Copy)]
 pub(crate) struct Real<'a> {
     pub(crate) hypervisor: &'a Hypervisor,
     /// Where its driver keeps its state.
     pub(crate) state: &'a Path,
-    /// The driver, when it is not the one beside the node's program.
+    /// The driver's binary, if it is not the one beside the node's.
     pub(crate) program: Option<&'a Path>,
 }
 

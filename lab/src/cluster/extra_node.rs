@@ -1,4 +1,4 @@
-//! Nodes whose programs are replaced, and a node that comes and goes.
+//! Upgrades of nodes, and the extra node for membership changes.
 
 use std::{fs::OpenOptions, os::unix::process::CommandExt, path::PathBuf, process::Stdio};
 
@@ -9,36 +9,36 @@ use super::Cluster;
 use crate::{fault::wall_clock::WallClock, node::Node};
 
 impl Cluster {
-    /// Asks a node's process to end, as systemd does.
+    /// Sends SIGTERM to a node, as systemd does.
     ///
     /// # Errors
-    /// When it does not run.
+    /// If the node is not running.
     pub fn terminate(&self, node: usize) -> Result<()> {
         self.nodes[node].signal(Signal::TERM)
     }
 
-    /// Whether a node runs the previous program.
+    /// Whether a node uses the previous version's binary.
     #[must_use]
     pub fn is_previous(&self, node: usize) -> bool {
         self.nodes[node].previous.is_some()
     }
 
-    /// Replaces the program of a node that does not run, if it is the previous one.
+    /// Switches a stopped node to the current binary.
     pub fn replace_program(&mut self, node: usize) {
         self.nodes[node].previous = None;
     }
 
-    /// The number of the node that comes and goes, and its name.
+    /// Returns the extra node's number and name.
     #[must_use]
     pub fn extra_node(&self) -> (usize, String) {
         let number = self.options.nodes;
         (number, format!("n{}", number + 1))
     }
 
-    /// Has it join with a token, and run then. It drives no host. How that goes on is to be asked of the cluster.
+    /// Starts the extra node, which joins with a token and drives no host. It does not wait for the join.
     ///
     /// # Errors
-    /// When its process cannot be started, or there is no place for it.
+    /// If the cluster was started without `extra_node`, or the process cannot be started.
     pub fn extra_node_joins(&mut self, token: &str) -> Result<()> {
         let (number, _) = self.extra_node();
         let environment = self.options.bug.environment();
@@ -46,10 +46,10 @@ impl Cluster {
         node.join_and_run(token, environment)
     }
 
-    /// Ends it, and empties its data directory.
+    /// Kills the extra node and empties its data directory.
     ///
     /// # Errors
-    /// When it cannot be ended, or its directory not be emptied.
+    /// If either step fails.
     pub fn extra_node_leaves(&mut self) -> Result<()> {
         let (number, _) = self.extra_node();
         self.kill(number)?;
@@ -58,12 +58,12 @@ impl Cluster {
 }
 
 impl Node {
-    /// The program that it runs.
+    /// Returns the node's binary.
     pub(crate) fn program(&self) -> PathBuf {
         self.previous.clone().unwrap_or_else(|| self.programs.join("novacron"))
     }
 
-    /// One process that joins and then becomes the node's: nothing has to wait for it meanwhile.
+    /// Starts one process that joins and then runs the node, so that the caller need not wait.
     fn join_and_run(&mut self, token: &str, environment: Option<(&str, &str)>) -> Result<()> {
         const BOTH: &str = r#""$0" join "$1" && exec "$0" run"#;
         let log = OpenOptions::new().create(true).append(true).open(self.log_file())?;
@@ -73,7 +73,7 @@ impl Node {
             .envs(self.wall_clock.iter().flat_map(WallClock::environment));
         command.arg("-c").arg(BOTH).arg(self.program()).arg(token);
         command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(log);
-        // Who still joins is ended with it.
+        // Its own process group, so that a kill also ends a running join.
         command.process_group(0).envs(environment);
         self.process = Some(command.spawn().context("cannot start a node")?);
         Ok(())

@@ -1,51 +1,50 @@
-//! What a cluster is to be like.
+//! Options for a lab's cluster.
 
 use std::{net::SocketAddr, path::PathBuf};
 
 use guard::InjectedBug;
 
-/// What the cluster is to be like.
+/// The size and features of a lab's cluster.
 #[derive(Clone, Debug)]
 pub struct ClusterOptions {
-    /// How many nodes.
+    /// The number of nodes.
     pub nodes: usize,
-    /// What its hosts are.
+    /// The kind of hosts.
     pub hosts: Hosts,
     /// The directory with the programs.
     pub programs: PathBuf,
     /// How each node keeps its data.
     pub storage: Storage,
-    /// Entries of the log between two snapshots; as is best for that storage, if absent.
+    /// The log entries between two snapshots; `None` for the default of `storage`.
     pub snapshot_entries: Option<u64>,
-    /// What is known to end guests of real hosts.
+    /// How real hosts are fenced.
     pub fencing: Fencing,
-    /// What is broken on purpose.
+    /// The bug to inject on purpose.
     pub bug: InjectedBug,
-    /// The real host whose clock is slow by a tenth, for its node and its guard.
+    /// The real host whose clock runs 10 % slow, for its node and its guard.
     pub slow_clock: Option<usize>,
     /// Whether the wall clock of each node can be moved.
     pub movable_clocks: bool,
-    /// Settings of the cluster that are not as they come.
+    /// Cluster settings that differ from their defaults.
     pub settings: Vec<(&'static str, u64)>,
-    /// How fast nodes expect each other to be.
+    /// The nodes' timing.
     pub pace: Pace,
     /// Simulated hosts of each node besides its first.
     pub more_hosts: usize,
-    /// Whether each node has a real hypervisor too, besides the simulated host apart from it: `r1`, `r2` …. They have
-    /// no guards.
+    /// Whether each node also has a real hypervisor (`r1`, `r2` …) beside its simulated host. These have no guards.
     pub real_too: bool,
-    /// From which level on nodes log, as JSON; none for lines from `info` on.
+    /// The log level for JSON logs; `None` for text logs at `info`.
     pub json_log: Option<&'static str>,
-    /// Where nodes tell traces, if they do.
+    /// Where nodes export traces, if they do.
     pub traces: Option<Traces>,
-    /// The program of an earlier version, which all nodes run until it is replaced.
+    /// The binary of an earlier version, which each node runs until it is upgraded.
     pub previous: Option<PathBuf>,
-    /// Whether there is a place for one more node, without a host, which comes and goes.
+    /// Whether to prepare an extra node without a host, which can join and leave.
     pub extra_node: bool,
 }
 
 impl ClusterOptions {
-    /// So many nodes of the programs in a directory, with nothing special about them.
+    /// Returns the default options for `nodes` nodes, with the binaries in `programs`.
     #[must_use]
     pub fn new(nodes: usize, hosts: Hosts, programs: PathBuf) -> ClusterOptions {
         ClusterOptions {
@@ -70,48 +69,48 @@ impl ClusterOptions {
     }
 }
 
-/// Where traces are told.
+/// Settings for exporting traces.
 #[derive(Clone, Copy, Debug)]
 pub struct Traces {
-    /// The collector.
+    /// The collector's address.
     pub collector: SocketAddr,
-    /// How many of a hundred; as many as by default, if absent.
+    /// The percentage of requests to trace; `None` for the default.
     pub percent: Option<u8>,
 }
 
-/// How fast nodes expect each other to be.
+/// The timing and limits of nodes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Pace {
-    /// As several on one busy machine.
+    /// For several nodes on one busy machine.
     #[default]
     Relaxed,
-    /// As each on a machine of its own; one address may ask as often as it can, and simulated hosts have room for
-    /// thousands of VMs.
+    /// As on separate machines. Also lifts the API's rate limit, and gives simulated hosts capacity for thousands of
+    /// VMs.
     Normal,
 }
 
-/// What ends the guests of hosts that are not heard of.
+/// The way in which the guests of unreachable hosts are ended.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Fencing {
-    /// Nothing.
+    /// No fencing.
     #[default]
     None,
     /// Each real host has a guard.
     Guards,
-    /// The same, and each guard has a watchdog that cuts its host's power.
+    /// Guards, each with a watchdog that cuts its host's power.
     Watchdogs,
-    /// Guards without watchdogs, and there are agents that cut the power of hosts.
+    /// Guards without watchdogs, and fencing agents that cut the power of hosts.
     GuardsAndAgents,
 }
 
-/// What the hosts of a cluster are. There is one for each node.
+/// The kind of a cluster's hosts. Each node has one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Hosts {
     /// Simulated; the nodes talk over loopback.
     Simulated,
     /// Simulated, each with an address of its own on a bridge, whose links can be cut.
     Bridged,
-    /// The same, each by a driver process and guard of its own; what they run outlives node and driver.
+    /// Like `Bridged`, each with its own process for driver and guard. Guests survive node and driver.
     Apart,
     /// Real hypervisors, on the same bridge.
     Real,
@@ -123,6 +122,6 @@ pub enum Storage {
     /// In a directory of this machine.
     #[default]
     Directory,
-    /// On a disk of its own whose power can be cut; snapshots are made often.
+    /// On a disk of its own whose power can be cut, with frequent snapshots.
     Disk,
 }

@@ -1,4 +1,4 @@
-//! What a process may use, by control groups: those of both versions.
+//! Limits a process's resources with cgroups, v1 or v2.
 
 use std::{
     fs,
@@ -10,17 +10,17 @@ use std::{
 use anyhow::{Context, Result, ensure};
 
 const ROOT: &str = "/sys/fs/cgroup";
-/// What the name of every group of a lab begins with.
+/// The prefix of the names of a lab's cgroups.
 const PREFIX: &str = "novacron-lab-";
 
 /// A limit of a process.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Limit {
-    /// So much of one processor, percent.
+    /// A percentage of one CPU.
     Cpu(u32),
-    /// So much memory more than it uses now, bytes; whoever needs more is killed.
+    /// Bytes of memory beyond its current use. A process that needs more is killed.
     Memory(u64),
-    /// No time at all.
+    /// No CPU time at all.
     Frozen,
 }
 
@@ -34,16 +34,16 @@ impl Limit {
     }
 }
 
-/// Why this machine cannot limit processes, if it cannot.
+/// Checks that this machine has the necessary cgroup controllers.
 ///
 /// # Errors
-/// The reason in a sentence.
+/// If it does not, with the reason.
 pub fn is_possible() -> Result<(), String> {
     for limit in [Limit::Cpu(0), Limit::Memory(0), Limit::Frozen] {
         let controller = limit.controller();
         let first = Path::new(ROOT).join(controller).join("cgroup.procs").exists();
         let second = fs::read_to_string(Path::new(ROOT).join("cgroup.controllers"));
-        // The freezer is part of every group of the second version.
+        // In cgroups v2, every group has a freezer.
         let second = second.is_ok_and(|all| {
             limit == Limit::Frozen || all.split_whitespace().any(|one| one == controller)
         });
@@ -58,15 +58,15 @@ pub fn is_possible() -> Result<(), String> {
 pub struct Limited {
     limit: Limit,
     group: PathBuf,
-    /// Where it was before.
+    /// The process's original cgroup.
     home: PathBuf,
     is_first: bool,
     pid: u32,
 }
 
-/// How long a freezer may take.
+/// The timeout for freezing, and for removing the cgroup.
 const PATIENCE: Duration = Duration::from_secs(5);
-/// In how long a piece of the processor is given out, microseconds.
+/// The period of the CPU quota, microseconds.
 const PERIOD_US: u64 = 100_000;
 
 impl Limited {
@@ -97,7 +97,7 @@ impl Limited {
                 let quota_us = PERIOD_US * u64::from(percent) / 100;
                 self.write("cpu.max", format!("{quota_us} {PERIOD_US}"))
             }
-            // What it has used so far is not this group's.
+            // Memory that the process already uses is not charged to this cgroup.
             (Limit::Memory(bytes), true) => self.write("memory.limit_in_bytes", bytes),
             (Limit::Memory(bytes), false) => self.write("memory.max", bytes),
             (Limit::Frozen, true) => {
@@ -111,11 +111,10 @@ impl Limited {
         }
     }
 
-    /// Lets the process use what it likes again. The answer is how often it came to the limit: how often it had
-    /// to wait for the processor, or for memory; 1 for one that is frozen.
+    /// Removes the limit. Returns how often the process reached its CPU or memory limit; 1 for a frozen one.
     ///
     /// # Errors
-    /// When the system does not say.
+    /// If the cgroup's statistics cannot be read.
     pub fn end(self) -> Result<u64> {
         let count = |file: &str, key: &str| -> Result<u64> {
             let text = fs::read_to_string(self.group.join(file))?;
@@ -158,17 +157,17 @@ impl Limited {
             .with_context(|| format!("cannot write to {}", file.display()))
     }
 
-    /// Undoes it, as far as the process is there at all.
+    /// Lifts the limit, moves any remaining processes back, and removes the cgroup.
     fn release(&self) {
         lift(&self.group);
         let begun = Instant::now();
         loop {
-            // It goes with what it has started meanwhile.
+            // Also move the children that it has started meanwhile.
             let members = fs::read_to_string(self.group.join("cgroup.procs")).unwrap_or_default();
             for member in members.lines() {
                 let _ = fs::write(self.home.join("cgroup.procs"), member);
             }
-            // One that ends takes a moment to leave.
+            // An exiting process takes a moment to leave the cgroup.
             if fs::remove_dir(&self.group).is_ok() || begun.elapsed() > PATIENCE {
                 return;
             }
@@ -183,7 +182,7 @@ impl Drop for Limited {
     }
 }
 
-/// Takes every limit of a group away that it has.
+/// Removes all limits of a cgroup.
 fn lift(group: &Path) {
     let free = [
         ("freezer.state", "THAWED"),
@@ -194,14 +193,14 @@ fn lift(group: &Path) {
         ("memory.max", "max"),
     ];
     for (file, value) in free {
-        // A group has the files of its kind; opened so, none is made.
+        // A cgroup has only its own controller's files. Do not create the others.
         if let Ok(mut file) = fs::OpenOptions::new().write(true).open(group.join(file)) {
             let _ = file.write_all(value.as_bytes());
         }
     }
 }
 
-/// Frees a process that a lab which was killed has left limited: a frozen one cannot even be killed.
+/// Lifts the limits that a killed lab left on a process. A frozen process cannot even be killed.
 pub(crate) fn free(pid: i32) {
     let root = Path::new(ROOT);
     for parent in ["cpu", "memory", "freezer"]
@@ -221,7 +220,7 @@ pub(crate) fn free(pid: i32) {
     }
 }
 
-/// The group a process is in, below the root of its kind: of a controller of the first version, or of the second.
+/// Returns a process's cgroup, relative to the root of a v1 controller or, for `None`, of v2.
 fn home_of(pid: u32, controller: Option<&str>) -> Result<PathBuf> {
     let groups = fs::read_to_string(format!("/proc/{pid}/cgroup"))?;
     let is_it = |controllers: &str| match controller {

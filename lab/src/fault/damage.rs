@@ -1,4 +1,4 @@
-//! Logs that are damaged while nobody has them open.
+//! Corrupts the log of a stopped node.
 
 use std::{
     fs::OpenOptions,
@@ -8,13 +8,13 @@ use std::{
 
 use anyhow::{Context, Result};
 
-/// Bytes of half a write.
+/// The size of a torn write.
 const TORN_BYTES: usize = 300;
-/// Frames that there must be to damage one in the middle: the last one alone may be cut.
+/// The fewest frames needed to corrupt one in the middle. A corrupt last frame may simply be truncated.
 const FRAMES_MIN: usize = 4;
 
-/// What begins a frame, without a seal and with one. The payload's length follows, the frame's number, little-endian, and two
-/// checksums.
+/// The magic numbers of a frame, without and with a seal. The header continues with the payload's length and the
+/// sequence number, both little-endian, and two checksums.
 const MAGICS: [&[u8]; 2] = [b"NCF1", b"NCF2"];
 const HEADER_BYTES: usize = 24;
 const ALIGNMENT: usize = 8;
@@ -41,10 +41,10 @@ impl Flipped {
         Ok(Some(Flipped { segment: path, offset, was: byte[0] }))
     }
 
-    /// Takes it back.
+    /// Restores the bit.
     ///
     /// # Errors
-    /// When it cannot be written.
+    /// If the file cannot be written.
     pub fn mend(self) -> Result<()> {
         let file = OpenOptions::new().write(true).open(&self.segment)?;
         file.write_all_at(&[self.was], self.offset)?;
@@ -52,7 +52,7 @@ impl Flipped {
     }
 }
 
-/// Writes noise behind the end of a log.
+/// Writes random bytes after the end of a log. Returns their number.
 pub(crate) fn tear_tail(log: &Path) -> Result<usize> {
     let Segment { path, end, .. } = Segment::newest(log)?;
     let noise: Vec<u8> = std::iter::repeat_with(|| fastrand::u8(1..)).take(TORN_BYTES).collect();
@@ -65,11 +65,11 @@ pub(crate) fn tear_tail(log: &Path) -> Result<usize> {
 /// A file of the log.
 struct Segment {
     path: PathBuf,
-    /// Where each frame begins.
+    /// The offset of each frame.
     frames: Vec<usize>,
-    /// Where the last one ends.
+    /// The offset of the last frame's end.
     end: usize,
-    /// The number of the frame after the last.
+    /// The next sequence number.
     next: u64,
 }
 
@@ -88,7 +88,7 @@ impl Segment {
         newest.with_context(|| format!("{} holds nothing", log.display()))
     }
 
-    /// Walks from frame to frame. A file is used again: what has another number was left behind.
+    /// Scans the frames. Files are reused, so a frame that is out of sequence is a leftover.
     fn read(path: PathBuf) -> Result<Segment> {
         let bytes = std::fs::read(&path)?;
         let mut segment = Segment { path, frames: Vec::new(), end: 0, next: 0 };

@@ -1,4 +1,4 @@
-//! What can befall a node's host: its power is cut, its guard is killed or stands still.
+//! Faults of a node's host: power cuts, and a killed or paused guard.
 
 use anyhow::{Context, Result};
 use rustix::process::{Pid, Signal, kill_process};
@@ -6,10 +6,10 @@ use rustix::process::{Pid, Signal, kill_process};
 use crate::{cluster::Cluster, power, watchdog::Watchdog};
 
 impl Cluster {
-    /// Cuts the power of a node's host: everything on it ends at once.
+    /// Cuts the power of a node's host, which kills all its processes. Returns their number.
     ///
     /// # Errors
-    /// When something has not ended.
+    /// If a process does not exit.
     pub fn cut_host(&mut self, node: usize) -> Result<usize> {
         let row = &mut self.nodes[node];
         let ended = power::cut(&row.directory)?;
@@ -30,7 +30,7 @@ impl Cluster {
     /// Boots a host whose power was cut.
     ///
     /// # Errors
-    /// When its guard or its node cannot be started.
+    /// If its guard or its node cannot be started.
     pub fn boot_host(&mut self, node: usize) -> Result<()> {
         self.cut_host(node)?;
         let row = &mut self.nodes[node];
@@ -42,24 +42,24 @@ impl Cluster {
     /// Kills the guard of a node's host.
     ///
     /// # Errors
-    /// When it cannot be killed.
+    /// If it cannot be killed.
     pub fn kill_guard(&mut self, node: usize) -> Result<()> {
         self.nodes[node].kill_guard()
     }
 
-    /// Stops the guard of a node's host where it is.
+    /// Pauses the guard of a node's host with SIGSTOP.
     ///
     /// # Errors
-    /// When there is none.
+    /// If there is no guard.
     pub fn pause_guard(&self, node: usize) -> Result<()> {
         let guard = self.nodes[node].guard.as_ref().context("there is no guard")?;
         Ok(kill_process(Pid::from_child(guard), Signal::STOP)?)
     }
 
-    /// Starts the guard of a node's host again.
+    /// Restarts the guard of a node's host.
     ///
     /// # Errors
-    /// When it cannot be started.
+    /// If it cannot be started.
     pub fn run_guard(&mut self, node: usize) -> Result<()> {
         self.nodes[node].run_guard()
     }

@@ -1,4 +1,4 @@
-//! What can befall a host's hypervisor: its libvirtd, its guests, the driver that drives it.
+//! Faults of a host's hypervisor: its libvirtd, its guests and its driver.
 
 use std::time::{Duration, Instant};
 
@@ -16,27 +16,27 @@ use crate::{
 };
 
 impl Cluster {
-    /// Kills a host's libvirtd; it is started again, as on any machine. Its guests run on.
+    /// Kills a host's libvirtd, which is then restarted. Its guests keep running.
     ///
     /// # Errors
-    /// When the host has none.
+    /// If the host has no libvirtd.
     pub fn kill_libvirtd(&self, node: usize) -> Result<()> {
         self.hypervisor(node)?.kill_daemon()
     }
 
-    /// Has every network that a host's libvirtd starts wait, as behind a script of the machine's owner that
-    /// hangs. The call that is made for a guest's network is held up with it, and no other.
+    /// Blocks a host's libvirtd when it starts a network, as a hanging hook script would. Only the call for a guest's
+    /// network blocks.
     ///
     /// # Errors
-    /// When the host has none.
+    /// If the host has no libvirtd.
     pub fn hold_networks(&self, node: usize) -> Result<()> {
         self.hypervisor(node)?.hold_networks()
     }
 
-    /// Waits until a network waits.
+    /// Waits until the start of a network is blocked.
     ///
     /// # Errors
-    /// When none does in time.
+    /// If the timeout expires.
     pub async fn await_held_network(&self, node: usize) -> Result<()> {
         let (hypervisor, begun) = (self.hypervisor(node)?, Instant::now());
         while !hypervisor.network_was_held() {
@@ -46,19 +46,18 @@ impl Cluster {
         Ok(())
     }
 
-    /// Lets what [`Cluster::hold_networks`] holds go on.
+    /// Undoes [`Cluster::hold_networks`].
     ///
     /// # Errors
-    /// When nothing is held.
+    /// If networks were not blocked.
     pub fn release_networks(&self, node: usize) -> Result<()> {
         self.hypervisor(node)?.release_networks()
     }
 
-    /// Has one message between two hosts' libvirt daemons struck, of those that another host's sends to
-    /// this node's or gets from it.
+    /// Injects a fault into one RPC message between this node's libvirtd and another host's.
     ///
     /// # Errors
-    /// When the host has none.
+    /// If the host has no libvirtd.
     pub fn intercept(&self, node: usize, strike: Strike) -> Result<Proxy> {
         let hypervisor = self.hypervisor(node)?;
         let program = self.nodes[node].programs.join("novacron-lab-rpc-proxy");
@@ -66,23 +65,23 @@ impl Cluster {
         Proxy::start(&program, space, node, hypervisor.directory(), strike)
     }
 
-    /// Kills the processes of a host that execute a VM's guest; the answer is how many there were.
+    /// Kills a VM's QEMU processes on a host. Returns their number.
     ///
     /// # Errors
-    /// When one cannot be killed.
+    /// If one cannot be killed.
     pub fn kill_guest(&self, node: usize, vm: &str) -> Result<usize> {
         kill_all(self.guests_of(node, vm))
     }
 
-    /// Kills every process of a host that executes a guest; the answer is how many there were.
+    /// Kills the QEMU processes of all guests on a host. Returns their number.
     ///
     /// # Errors
-    /// When one cannot be killed.
+    /// If one cannot be killed.
     pub fn kill_guests(&self, node: usize) -> Result<usize> {
         kill_all(self.guests(node))
     }
 
-    /// The processes of a host that execute, or are about to execute, a VM's guest.
+    /// Returns the pids of a VM's QEMU processes on a host, including one that waits for a migration.
     #[must_use]
     pub fn guests_of(&self, node: usize, vm: &str) -> Vec<i32> {
         let executes = |pid: &i32| {
@@ -92,19 +91,19 @@ impl Cluster {
         self.guests(node).into_iter().filter(executes).collect()
     }
 
-    /// Stops the driver process of a node where it is.
+    /// Pauses a node's driver process with SIGSTOP.
     ///
     /// # Errors
-    /// When there is none.
+    /// If there is no driver process.
     pub fn pause_driver(&self, node: usize) -> Result<()> {
         let pid = self.nodes[node].driver().context("there is no driver process")?;
         Ok(kill_process(pid, Signal::STOP)?)
     }
 
-    /// Lets a paused driver process go on.
+    /// Resumes a paused driver process.
     ///
     /// # Errors
-    /// When there is none.
+    /// If there is no driver process.
     pub fn resume_driver(&self, node: usize) -> Result<()> {
         let pid = self.nodes[node].driver().context("there is no driver process")?;
         Ok(kill_process(pid, Signal::CONT)?)
@@ -122,10 +121,10 @@ impl Cluster {
         self.nodes[node].real_driver()
     }
 
-    /// Has all guests of a node's host crash, when that is apart from it.
+    /// Crashes all guests of a simulated host that has its own driver process.
     ///
     /// # Errors
-    /// When its driver does not run.
+    /// If the driver is not running.
     pub fn crash_guests(&self, node: usize) -> Result<()> {
         let pid = self.driver(node).context("there is no driver process")?;
         Ok(kill_process(pid, Signal::USR1)?)
@@ -142,7 +141,7 @@ impl Cluster {
     /// Kills the driver process of a node's hypervisor, if there is one.
     ///
     /// # Errors
-    /// When it cannot be killed.
+    /// If it cannot be killed.
     pub fn kill_real_driver(&self, node: usize) -> Result<()> {
         kill_all(self.real_driver(node).map(|pid| pid.as_raw_nonzero().get())).map(drop)
     }
@@ -150,7 +149,7 @@ impl Cluster {
     /// Kills the driver process of a node.
     ///
     /// # Errors
-    /// When there is none.
+    /// If there is no driver process.
     pub fn kill_driver(&self, node: usize) -> Result<()> {
         let pid = self.driver(node).context("there is no driver process")?;
         // It may just have ended.
@@ -163,7 +162,7 @@ impl Cluster {
     }
 }
 
-/// Kills processes; the answer is how many there still were.
+/// Kills processes. Returns how many still existed.
 fn kill_all(pids: impl IntoIterator<Item = i32>) -> Result<usize> {
     let mut killed = 0;
     for pid in pids.into_iter().filter_map(Pid::from_raw) {

@@ -1,5 +1,5 @@
-//! Packets that reach a host late, each by a time of its own: so they overtake each other, too. The kernel of
-//! many machines lacks `netem`; it hands over what arrives, and is told when to let it in.
+//! Delays each packet to a host by a random time, which also reorders packets. Many kernels lack `netem`, so this holds
+//! them in an NFQUEUE.
 
 use std::{
     cmp::Reverse,
@@ -21,19 +21,19 @@ use rustix::thread::{LinkNameSpaceType, move_into_link_name_space};
 
 use crate::network::{BRIDGE, Space};
 
-/// Of the host's namespace, which has no other.
+/// The queue's number. The host's namespace has no other queue.
 const QUEUE: u16 = 0;
-/// Packets that wait at one time; more are dropped.
+/// The queue's capacity. Further packets are dropped.
 const WAITING_MAX: u32 = 16_384;
-/// Between two looks at what has arrived and what is due.
+/// The polling interval.
 const LOOK: Duration = Duration::from_millis(1);
-/// How long the kernel may take to hand packets over.
+/// The timeout for setting up the queue.
 const PATIENCE: Duration = Duration::from_secs(5);
 
-/// Why this machine cannot have late packets, if it cannot.
+/// Checks that this machine can delay packets.
 ///
 /// # Errors
-/// The reason in a sentence.
+/// If it cannot, with the reason.
 pub fn is_possible() -> Result<(), String> {
     crate::programs::require(&["iptables"])?;
     let tried =
@@ -41,16 +41,16 @@ pub fn is_possible() -> Result<(), String> {
     tried.map(drop).map_err(|error| format!("packets cannot be late here: {error:#}"))
 }
 
-/// How late packets were.
+/// Statistics of a delay.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Lateness {
-    /// How many.
+    /// The number of delayed packets.
     pub packets: u64,
-    /// How many of them came after one that had been sent later.
+    /// How many were delivered after a packet that had arrived later.
     pub overtaken: u64,
 }
 
-/// What other hosts send to a host is late, until this ends.
+/// Delays the packets from other hosts to a host, until it is ended or dropped.
 #[derive(Debug)]
 pub struct PacketDelay {
     stop: Arc<AtomicBool>,
@@ -81,14 +81,14 @@ impl PacketDelay {
                 Ok(())
             };
             let delayed = delay();
-            // Whatever happened: with nobody behind it the rule lets nothing in.
+            // Remove the rule even after an error: without a reader, it lets no packet in.
             rule(&space, "-D")?;
             let mut rest = || -> Result<()> {
                 held.take(&mut queue, || Duration::ZERO)?;
                 held.let_in(&mut queue, None)
             };
             let let_in = rest();
-            // Processes that were started meanwhile have its socket too: it would not end with this one.
+            // Unbind explicitly: processes started meanwhile have inherited the socket, and keep it open.
             queue.unbind(QUEUE)?;
             delayed.and(let_in)?;
             Ok(held.lateness)
@@ -102,10 +102,10 @@ impl PacketDelay {
         Ok(late)
     }
 
-    /// Nothing is late any more. What waits is let in.
+    /// Ends the delay, and delivers the queued packets.
     ///
     /// # Errors
-    /// When the kernel did not hand packets over, or take them back.
+    /// If the queue failed.
     pub fn end(mut self) -> Result<Lateness> {
         self.finish()
     }
@@ -123,8 +123,8 @@ impl Drop for PacketDelay {
     }
 }
 
-/// Adds or removes the rule that hands over what other hosts send. What comes through the doors stays out
-/// of it: by that the lab looks at its nodes.
+/// Adds or removes the rule that queues packets from other hosts. It exempts the forwarded ports, through which the lab
+/// observes its nodes.
 fn rule(space: &Space, change: &str) -> Result<()> {
     let (bridge, queue) = (BRIDGE.to_string(), QUEUE.to_string());
     let rule = ["-i", "eth0", "!", "-s", &bridge, "-j", "NFQUEUE", "--queue-num", &queue];
@@ -132,7 +132,7 @@ fn rule(space: &Space, change: &str) -> Result<()> {
     space.feed(&command, "").map(drop)
 }
 
-/// A packet that waits: when it is due, and which in the order of arrival it is.
+/// A queued packet, with its due time and its number in the order of arrival.
 struct Packet {
     due: Instant,
     number: u64,
@@ -162,13 +162,13 @@ impl Ord for Packet {
 #[derive(Default)]
 struct Held {
     packets: BinaryHeap<Reverse<Packet>>,
-    /// The latest that was let in.
+    /// The highest number of a delivered packet.
     newest: u64,
     lateness: Lateness,
 }
 
 impl Held {
-    /// Takes what has arrived.
+    /// Receives the packets that have arrived.
     fn take(&mut self, queue: &mut Queue, mut late: impl FnMut() -> Duration) -> Result<()> {
         loop {
             match queue.recv() {
@@ -183,7 +183,7 @@ impl Held {
         }
     }
 
-    /// Lets in what is due; everything, when no time is said.
+    /// Delivers the packets that are due at `now`; all of them for `None`.
     fn let_in(&mut self, queue: &mut Queue, now: Option<Instant>) -> Result<()> {
         while let Some(Reverse(first)) = self.packets.peek() {
             if now.is_some_and(|now| first.due > now) {
@@ -206,9 +206,9 @@ mod tests {
     use super::{PacketDelay, is_possible};
     use crate::network::Space;
 
-    /// A node that is started meanwhile has the socket as well, and lives on.
+    /// A node that is started during a delay inherits the socket, and outlives the delay.
     #[test]
-    fn packets_can_be_late_again_whoever_was_started_meanwhile() {
+    fn packets_can_be_late_again_after_a_child_inherited_the_socket() {
         if let Err(why) = is_possible() {
             assert!(std::env::var_os("REQUIRE_REAL_VMS").is_none(), "{why}");
             return println!("SKIPPED: {why}");

@@ -1,4 +1,4 @@
-//! What can befall the links between hosts.
+//! Faults of the network between hosts.
 
 use std::time::Duration;
 
@@ -8,10 +8,10 @@ use super::late::PacketDelay;
 use crate::{cluster::Cluster, network::Network};
 
 impl Cluster {
-    /// Cuts links between hosts, each in the direction from → to, and no others.
+    /// Cuts exactly these links between hosts, each in the direction from → to.
     ///
     /// # Errors
-    /// When the hosts have no network of their own.
+    /// If the hosts have no network of their own.
     pub fn cut(&self, links: &[(usize, usize)]) -> Result<()> {
         self.network()?.cut(links)
     }
@@ -27,7 +27,7 @@ impl Cluster {
         self.cut(&pairs.filter(crosses).collect::<Vec<_>>())
     }
 
-    /// Mends every link.
+    /// Heals all partitions.
     ///
     /// # Errors
     /// As [`Cluster::cut`].
@@ -43,7 +43,7 @@ impl Cluster {
         self.network()?.dropped()
     }
 
-    /// Loses so many of a hundred packets between hosts.
+    /// Drops this percentage of the packets between hosts.
     ///
     /// # Errors
     /// As [`Cluster::cut`].
@@ -51,7 +51,7 @@ impl Cluster {
         self.network()?.lose(percent)
     }
 
-    /// Loses no packets any more; the answer is how many were lost so far.
+    /// Ends the packet loss. Returns how many packets were lost so far.
     ///
     /// # Errors
     /// As [`Cluster::cut`].
@@ -59,7 +59,7 @@ impl Cluster {
         self.network()?.keep()
     }
 
-    /// Sends so many of a hundred packets between the hosts a second time, whichever chance wants.
+    /// Duplicates this percentage of the packets between hosts.
     ///
     /// # Errors
     /// As [`Cluster::cut`].
@@ -67,7 +67,7 @@ impl Cluster {
         self.network()?.send_twice(percent)
     }
 
-    /// Sends each packet once; the answer is how many were sent twice so far.
+    /// Ends the duplication. Returns how many packets were duplicated so far.
     ///
     /// # Errors
     /// As [`Cluster::cut`].
@@ -75,16 +75,15 @@ impl Cluster {
         self.network()?.send_once()
     }
 
-    /// Makes what other hosts send to a node's late, each packet by a time up to `most`: they overtake each
-    /// other.
+    /// Delays each packet from other hosts to a node's host by up to `most`, which also reorders them.
     ///
     /// # Errors
-    /// As [`Cluster::cut`], or when the kernel hands no packets over.
+    /// As [`Cluster::cut`], or if the kernel does not support NFQUEUE.
     pub fn make_late(&self, node: usize, most: Duration) -> Result<PacketDelay> {
         self.network()?.make_late(node, most)
     }
 
-    /// Lets a node's host send so much at most, kbit/s.
+    /// Limits the outgoing bandwidth of a node's host, kbit/s.
     ///
     /// # Errors
     /// As [`Cluster::cut`].
@@ -92,10 +91,10 @@ impl Cluster {
         self.network()?.narrow(node, rate_kbit)
     }
 
-    /// Lets a node's host send as fast as it can; the answer is how often something had to wait.
+    /// Removes the bandwidth limit. Returns how often a packet had to wait.
     ///
     /// # Errors
-    /// When it could already.
+    /// If there was no limit.
     pub fn widen(&self, node: usize) -> Result<u64> {
         self.network()?.widen(node)
     }

@@ -1,4 +1,4 @@
-//! Somebody between two hosts' libvirt daemons, who strikes at a message of a migration once.
+//! A proxy between two hosts' libvirt daemons that injects a fault into one message of a migration.
 
 use std::{
     path::{Path, PathBuf},
@@ -14,23 +14,22 @@ use crate::{
     rpc::Strike,
 };
 
-/// Where libvirtd listens for others.
+/// libvirtd's TLS port.
 const LIBVIRT_PORT: u16 = 16_514;
-/// Where the proxy does.
 const PROXY_PORT: u16 = 16_515;
 
-/// A proxy before one host's libvirtd; when it is dropped, its connections break and the next ones are
-/// made as if it had never been.
+/// A proxy in front of one host's libvirtd. Dropping it breaks its connections, and later ones go directly to the
+/// daemon.
 #[derive(Debug)]
 pub struct Proxy {
     process: Child,
     space: Arc<Space>,
-    /// Where it writes what it has done.
+    /// The file in which it records the injected fault.
     proof: PathBuf,
 }
 
 impl Proxy {
-    /// Stands before the libvirtd of a host whose network this is and whose files lie in `directory`.
+    /// Starts a proxy in the host's namespace. `directory` is that of its hypervisor.
     pub(crate) fn start(
         program: &Path,
         space: Arc<Space>,
@@ -57,14 +56,14 @@ impl Proxy {
             .context("cannot start a proxy")?;
         let mut proxy = Proxy { process, space, proof };
         let begun = Instant::now();
-        // It makes the file of its proofs when it listens.
+        // The proxy creates that file once it listens.
         while !proxy.proof.exists() {
             let ended = proxy.process.try_wait()?;
             ensure!(ended.is_none(), "the proxy has ended; see {}/log", directory.display());
             ensure!(begun.elapsed() < PATIENCE, "the proxy was not ready after {PATIENCE:?}");
             std::thread::sleep(Duration::from_millis(5));
         }
-        // What the host itself sends does not pass here: so the proxy reaches the daemon.
+        // The host's own packets skip prerouting, so the proxy can still reach the daemon.
         let rules = format!(
             "table ip proxy {{\nchain before {{\ntype nat hook prerouting priority -100; policy accept;\n\
              tcp dport {LIBVIRT_PORT} redirect to :{PROXY_PORT}\n}}\n}}\n"
@@ -73,10 +72,10 @@ impl Proxy {
         Ok(proxy)
     }
 
-    /// What was struck and when, microseconds since 1970; none while nothing was.
+    /// Returns the time of the injection, microseconds since 1970, and the fault; `None` before it.
     ///
     /// # Errors
-    /// When the proof is damaged.
+    /// If the record is corrupt.
     pub fn struck(&self) -> Result<Option<(u64, Strike)>> {
         let text = std::fs::read_to_string(&self.proof)?;
         let Some((at, strike)) = text.trim().split_once(' ') else { return Ok(None) };

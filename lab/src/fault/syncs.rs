@@ -1,5 +1,4 @@
-//! Syncs of a process that fail, as on a disk that is broken, or take long: somebody stands between it and the
-//! system.
+//! Makes a process's syncs fail or take longer, with strace's fault injection.
 
 use std::{
     path::{Path, PathBuf},
@@ -12,12 +11,12 @@ use rustix::process::{Pid, Signal, kill_process};
 
 use crate::programs;
 
-/// What becomes of syncs.
+/// A fault of `fsync` and `fdatasync`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SyncFault {
     /// They fail with EIO.
     Fail,
-    /// Each takes so much longer.
+    /// Each is delayed by this time.
     Delay(Duration),
 }
 
@@ -30,23 +29,23 @@ impl SyncFault {
     }
 }
 
-/// Why this machine cannot have such syncs, if it cannot.
+/// Checks that strace is installed.
 ///
 /// # Errors
-/// The reason in a sentence.
+/// If it is not, with the reason.
 pub fn is_possible() -> Result<(), String> {
     programs::require(&["strace"])
 }
 
-/// Syncs that are tampered with until it is ended or dropped.
+/// Injects faults into syncs until it is ended or dropped.
 pub struct TamperedSyncs {
     tracer: Child,
     record: PathBuf,
 }
 
-/// How long it may take to stand between a process and the system.
+/// The timeout for strace to attach.
 const PATIENCE: Duration = Duration::from_secs(60);
-/// How long it may take to let go of it in peace.
+/// The timeout for strace to detach cleanly.
 const DETACH: Duration = Duration::from_secs(2);
 
 impl TamperedSyncs {
@@ -72,10 +71,10 @@ impl TamperedSyncs {
         Ok(syncs)
     }
 
-    /// Lets syncs be; the answer is how many were tampered with.
+    /// Ends the fault. Returns how many syncs it affected.
     ///
     /// # Errors
-    /// When that cannot be read.
+    /// If strace's output cannot be read.
     pub fn end(mut self) -> Result<usize> {
         self.detach();
         let record = std::fs::read_to_string(&self.record)?;
@@ -89,12 +88,12 @@ impl TamperedSyncs {
         let begun = Instant::now();
         let mut asked = false;
         while let Ok(None) = self.tracer.try_wait() {
-            // It lets go of what it holds in peace when it is asked to.
+            // strace detaches cleanly on SIGINT.
             if !asked {
                 let _ = kill_process(Pid::from_child(&self.tracer), Signal::INT);
                 asked = true;
             }
-            // With a process that is ending it can wait for ever.
+            // It can hang forever on a process that is exiting.
             if begun.elapsed() > DETACH {
                 let _ = self.tracer.kill();
             }
@@ -109,7 +108,7 @@ impl Drop for TamperedSyncs {
     }
 }
 
-/// Whether somebody stands before a process, or it has ended meanwhile.
+/// Whether a process has a tracer, or has exited.
 fn is_traced(pid: u32) -> bool {
     let status = std::fs::read_to_string(format!("/proc/{pid}/status")).unwrap_or_default();
     let tracer = status.lines().find_map(|line| line.strip_prefix("TracerPid:"));

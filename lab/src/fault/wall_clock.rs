@@ -1,23 +1,22 @@
-//! The wall clock of a node's process, which can be moved while it runs. The clock that leases go by is
-//! another one, and stays.
+//! Moves the wall clock of a running node with libfaketime. The clock for leases is not affected.
 
 use std::path::{Path, PathBuf};
 
 use anyhow::Result;
 
-/// Where Debian has the library that stands before the system's clock.
+/// The path of libfaketime on Debian.
 const LIBRARY: &str = "/usr/lib/x86_64-linux-gnu/faketime/libfaketimeMT.so.1";
 
-/// Why this machine cannot have such clocks, if it cannot.
+/// Checks that libfaketime is installed.
 ///
 /// # Errors
-/// The reason in a sentence.
+/// If it is not, with the reason.
 pub fn is_possible() -> Result<(), String> {
     let there = Path::new(LIBRARY).exists();
     if there { Ok(()) } else { Err(format!("clocks that can be moved need {LIBRARY}")) }
 }
 
-/// The environment of a process for which no time passes, on whichever clock.
+/// Returns the environment variables that stop all clocks of a process.
 ///
 /// # Errors
 /// As [`is_possible`].
@@ -26,40 +25,40 @@ pub fn stopped_clocks() -> Result<[(&'static str, &'static str); 2], String> {
     Ok([("LD_PRELOAD", LIBRARY), ("FAKETIME", "2027-01-01 00:00:00")])
 }
 
-/// Removes what the library leaves of a process that is killed: memory that it would have shared.
+/// Removes the shared memory that libfaketime leaves when a process is killed.
 pub(crate) fn sweep(pid: u32) {
     for name in [format!("faketime_shm_{pid}"), format!("sem.faketime_sem_{pid}")] {
         let _ = std::fs::remove_file(Path::new("/dev/shm").join(name));
     }
 }
 
-/// A clock.
+/// The wall clock of one node.
 #[derive(Clone, Debug)]
 pub struct WallClock {
-    /// What the library reads whenever the time is asked for.
+    /// The file with the offset. libfaketime reads it on every call.
     file: PathBuf,
 }
 
 impl WallClock {
-    /// One that is right.
+    /// Creates a clock without an offset.
     pub(crate) fn make(directory: &Path) -> Result<WallClock> {
         let clock = WallClock { file: directory.join("wall-clock") };
         clock.set(0)?;
         Ok(clock)
     }
 
-    /// Moves it, to so many seconds off the right time.
+    /// Sets the offset from the real time, seconds.
     ///
     /// # Errors
-    /// When its file cannot be written.
+    /// If its file cannot be written.
     pub fn set(&self, off_s: i64) -> Result<()> {
-        // In one step: the library may be reading.
+        // Replace the file atomically: libfaketime may be reading it.
         let new = self.file.with_extension("new");
         std::fs::write(&new, format!("{off_s:+}"))?;
         Ok(std::fs::rename(new, &self.file)?)
     }
 
-    /// How a process is given it.
+    /// Returns the environment variables that give a process this clock.
     pub(crate) fn environment(&self) -> [(&'static str, String); 4] {
         [
             ("LD_PRELOAD", LIBRARY.to_owned()),

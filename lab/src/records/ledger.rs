@@ -1,12 +1,11 @@
-//! What a guest wrote, tick by tick, to a disk that all hosts share and nobody locks. A guest writes each
-//! tick to the first place that is free, as it finds it: so two instances of one guest leave the same tick
-//! twice, wherever they run and whatever became of their consoles.
+//! The ticks that a guest wrote to an unlocked disk that all hosts share. A guest writes each tick to the first free
+//! slot. So a duplicate guest leaves the same tick twice, wherever it runs and even if its console is lost.
 
 use std::{fs::File, io::Read, path::Path};
 
 use anyhow::{Context, Result, ensure};
 
-/// What one record takes, bytes.
+/// The size of a record.
 const RECORD_BYTES: usize = 4_096;
 
 /// The ticks of one boot, in the order of the disk.
@@ -16,7 +15,7 @@ struct Boot {
     ticks: Vec<u64>,
 }
 
-/// What is on the disk, in its order: a boot is there once more when another one came between.
+/// The records in disk order, grouped by boot. A boot appears again if another one wrote in between.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Ledger(Vec<Boot>);
 
@@ -55,11 +54,11 @@ impl Ledger {
         self.0.iter().map(|boot| boot.ticks.len()).sum()
     }
 
-    /// Makes sure that one instance wrote it: each boot counts from one without a gap and nothing twice, and
-    /// writes nothing more once the next one writes.
+    /// Checks that only one instance wrote at a time: each boot counts from 1 without gaps or repeats, and stops
+    /// writing before the next one starts.
     ///
     /// # Errors
-    /// With what shows that it was not so.
+    /// If not, with the first anomaly.
     pub fn assert_one_instance(&self) -> Result<()> {
         for (at, boot) in self.0.iter().enumerate() {
             let again = self.0[..at].iter().any(|before| before.id == boot.id);

@@ -1,6 +1,6 @@
-//! When each host executed a guest, by the word of the QEMUs themselves. A begin is written before the
-//! guest's first instruction there, and an end after its last: so intervals are never too short, and what
-//! they show as one after the other was so. Of a QEMU that was killed the end is when it was collected.
+//! The intervals in which each host ran a guest, as QEMU itself recorded them. A start is written before the guest's
+//! first instruction, and a stop after its last. So intervals are never too short, and if they do not overlap, the
+//! executions did not. A killed QEMU's interval ends when it was reaped.
 
 use std::{collections::BTreeMap, path::Path};
 
@@ -8,22 +8,22 @@ use anyhow::{Context, Result, bail, ensure};
 
 use crate::qemu;
 
-/// A time in which one process executed a guest. Times are microseconds since 1970 of this machine's clock,
-/// which all hosts of a lab share.
+/// An interval in which one process ran a guest. Times are microseconds since 1970 on this machine's clock, which all
+/// hosts of a lab share.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Interval {
-    /// When it began, at the earliest.
+    /// The earliest possible start.
     pub begun_us: u64,
-    /// When it was over, at the latest; none while nobody knows that it is.
+    /// The latest possible end; `None` if no end is known.
     pub ended_us: Option<u64>,
     /// The number of its host, from 0.
     pub host: usize,
-    /// Its process.
+    /// The pid of the QEMU process.
     pub pid: i32,
 }
 
 impl Interval {
-    /// For how long both executed, microseconds, if they did at one time. One without an end goes on.
+    /// Returns the length of the overlap, microseconds, if there is one. An interval without an end lasts forever.
     #[must_use]
     pub fn overlap_us(&self, other: &Interval) -> Option<u64> {
         let end = |interval: &Interval| interval.ended_us.unwrap_or(u64::MAX);
@@ -32,17 +32,16 @@ impl Interval {
     }
 }
 
-/// All the times in which a VM's guest was executed, in their order.
+/// All intervals in which a VM's guest ran.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ExecutionHistory {
-    /// In the order in which they began.
+    /// The intervals, sorted by their start.
     pub intervals: Vec<Interval>,
-    /// The processes that were made for it, also those that never executed it: the host of each, and when it
-    /// was started, microseconds as in [`Interval`].
+    /// All QEMU processes for the VM, even those that never ran it: each one's host and start time, as in [`Interval`].
     pub processes: Vec<(usize, u64)>,
 }
 
-/// What a process wrote of one change.
+/// A recorded change of the run state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Change {
     at_us: u64,
@@ -58,12 +57,12 @@ struct Record {
 }
 
 impl ExecutionHistory {
-    /// Reads what the hosts that lie in these directories have of a VM's guest.
+    /// Reads one VM's records from these host directories.
     pub(crate) fn read(hosts: &[&Path], vm: &str) -> Result<ExecutionHistory> {
         Ok(ExecutionHistory::read_those(hosts, |of| of == vm)?.remove(vm).unwrap_or_default())
     }
 
-    /// Reads what the hosts that lie in these directories have of all guests, by their VMs.
+    /// Reads the records of all VMs from these host directories, by VM.
     pub(crate) fn read_all(hosts: &[&Path]) -> Result<BTreeMap<String, ExecutionHistory>> {
         ExecutionHistory::read_those(hosts, |_| true)
     }
@@ -82,7 +81,7 @@ impl ExecutionHistory {
                 if !wanted(vm) {
                     continue;
                 }
-                // One that could not be read away between is one that is just being made.
+                // A record that is just being created reads as empty.
                 let text = std::fs::read_to_string(&path)?;
                 let changes =
                     changes(&text).with_context(|| format!("{} is damaged", path.display()))?;
@@ -96,7 +95,7 @@ impl ExecutionHistory {
         Ok(all)
     }
 
-    /// The pairs of processes that executed the guest at one time. There may never be one.
+    /// Returns the pairs of overlapping intervals. Any pair is a violation.
     #[must_use]
     pub fn overlaps(&self) -> Vec<(Interval, Interval)> {
         let pairs =
@@ -106,21 +105,20 @@ impl ExecutionHistory {
         pairs.filter(|(one, other)| one.overlap_us(other).is_some()).collect()
     }
 
-    /// The last interval, which is the guest's present one if it runs.
+    /// Returns the last interval, which is the current one if the guest runs.
     #[must_use]
     pub fn last(&self) -> Option<Interval> {
         self.intervals.last().copied()
     }
 
-    /// The first time since then that a host executed the guest.
+    /// Returns a host's first interval that began at or after `since_us`.
     #[must_use]
     pub fn begun_since(&self, host: usize, since_us: u64) -> Option<Interval> {
         let there = |interval: &&Interval| interval.host == host && interval.begun_us >= since_us;
         self.intervals.iter().find(there).copied()
     }
 
-    /// How long nobody executed the guest before an interval, microseconds; none for the first one and
-    /// for one that overlaps.
+    /// Returns the downtime before an interval, microseconds; `None` for the first interval and for one that overlaps.
     #[must_use]
     pub fn gap_before_us(&self, interval: &Interval) -> Option<u64> {
         let before = self.intervals.iter().filter(|other| other.begun_us < interval.begun_us);
@@ -129,15 +127,15 @@ impl ExecutionHistory {
     }
 }
 
-/// The VM, the process and when it was started, from the name of a record.
+/// Parses a record's file name into VM, pid and start time.
 fn named(name: &str) -> Option<(&str, i32, u64)> {
     let mut parts = name.split('.');
     let (vm, pid, started_ns) = (parts.next()?, parts.next()?, parts.next()?);
     Some((vm, pid.parse().ok()?, started_ns.parse::<u64>().ok()? / 1_000))
 }
 
-/// What a process wrote. It is killed in the middle of a line at worst, and then before what the line says:
-/// that its guest begins, or after: that it has stopped, which its end says too.
+/// Parses a record. A partial last line can be ignored: if it was a start, the guest never ran, and if it was a stop,
+/// the process's exit ends the interval.
 fn changes(text: &str) -> Result<Vec<Change>> {
     let whole = text.rsplit_once('\n').map_or("", |(whole, _)| whole);
     let lines = whole.lines().map(|line| change(line).with_context(|| format!("{line:?}")));
@@ -160,7 +158,7 @@ fn change(line: &str) -> Result<Change> {
     Ok(Change { at_us, runs })
 }
 
-/// When a process was collected at the latest, if it was. Pids come again: the first one since it started.
+/// Returns when a process was reaped, if it was. Pids are reused, so this is the first entry after its start.
 fn end(ends: &str, pid: i32, started_us: u64) -> Result<Option<u64>> {
     for line in ends.lines() {
         let (of, at) =
@@ -204,7 +202,8 @@ impl Record {
 mod tests {
     use super::*;
 
-    /// What these records of processes say: `HOST PID ENDED` and a line for each change, `+AT` or `-AT`.
+    /// Builds a history from rows of host, pid, exit time and changes. A positive time is a start, a negative one a
+    /// stop.
     fn witness(records: &[(usize, i32, Option<u64>, &[i64])]) -> Result<ExecutionHistory> {
         let mut intervals = Vec::new();
         for (host, pid, ended_us, changes) in records {
@@ -219,7 +218,7 @@ mod tests {
     }
 
     #[test]
-    fn two_that_run_at_one_time_are_noticed() {
+    fn overlapping_executions_are_detected() {
         type Row = (&'static str, &'static [(usize, i32, Option<u64>, &'static [i64])], usize);
         let rows: &[Row] = &[
             ("nothing", &[], 0),
@@ -253,7 +252,7 @@ mod tests {
     }
 
     #[test]
-    fn the_time_between_two_is_known() {
+    fn gaps_between_intervals_are_measured() {
         let seen = witness(&[(0, 1, None, &[10, -50]), (1, 2, None, &[57, -60, 61])]).unwrap();
         let gaps: Vec<_> = seen.intervals.iter().map(|one| seen.gap_before_us(one)).collect();
         assert_eq!(gaps, [None, Some(7), Some(1)]);
@@ -262,7 +261,7 @@ mod tests {
     }
 
     #[test]
-    fn lines_are_what_qemu_writes() {
+    fn qemu_trace_lines_are_parsed() {
         let text = "21537@1795543896.553563:vm_state_notify running 1 reason 9 (running)\n\
                     21537@1795543898.479972:vm_state_notify running 0 reason 11 (shutdown)\n\
                     21537@17955";
@@ -281,7 +280,7 @@ mod tests {
     }
 
     #[test]
-    fn an_end_is_of_this_process_and_no_earlier_one() {
+    fn exit_of_an_earlier_process_with_the_same_pid_is_ignored() {
         let ends = "7 100\n8 150\n7 200\n7 300\n";
         for (pid, started, wanted) in
             [(7, 0, Some(100)), (7, 101, Some(200)), (9, 0, None), (8, 151, None)]

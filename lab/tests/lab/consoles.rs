@@ -1,4 +1,4 @@
-//! What guests write to their consoles: a tick, and the next one.
+//! Checks the numbered ticks that guests write to their consoles.
 
 use std::{
     fmt,
@@ -10,13 +10,12 @@ use std::{
 
 use novacron_lab::Cluster;
 
-/// What guests write to their consoles, from the hosts' own files. A file that was opened once stays
-/// readable when its host has removed it.
+/// A guest's console logs on all hosts. An open file stays readable after its host has deleted it.
 #[derive(Default)]
 pub struct Consoles(Vec<(PathBuf, File)>);
 
 impl Consoles {
-    /// Opens the files of a VM that are there and not open yet.
+    /// Opens any of a VM's console logs that are not open yet.
     pub fn open_new(&mut self, cluster: &Cluster, vm: &str) {
         for host in ["h1", "h2", "h3"] {
             let path = cluster.console_file(host, vm);
@@ -28,7 +27,7 @@ impl Consoles {
         }
     }
 
-    /// What each file holds by now.
+    /// Returns the current content of each file.
     fn texts(&mut self) -> impl DoubleEndedIterator<Item = (&Path, String)> {
         self.0.iter_mut().map(|(path, file)| {
             let mut text = Vec::new();
@@ -38,8 +37,7 @@ impl Consoles {
         })
     }
 
-    /// The ticks of each file, in runs that begin with a boot. Only a guest that came from elsewhere
-    /// begins without one.
+    /// Splits each file's ticks into runs at each boot. Only a migrated guest begins a run without a boot.
     fn runs(&mut self) -> Vec<Run> {
         let mut runs = Vec::new();
         for (path, text) in self.texts() {
@@ -51,8 +49,8 @@ impl Consoles {
         runs
     }
 
-    /// How often the guest moved. Nobody ever ticked twice: each run counts on without a gap, and one that
-    /// came from elsewhere goes on exactly where another one ended.
+    /// Returns the number of migrations. Fails unless each run counts without gaps or repeats, and each run after a
+    /// migration continues exactly where another one ended.
     pub fn moves(&mut self) -> Result<usize, String> {
         let runs = self.runs();
         for run in &runs {
@@ -70,7 +68,7 @@ impl Consoles {
         self.runs().iter().filter(|run| !run.came).count()
     }
 
-    /// What its kernel said when it found its memory damaged, on whichever host, if it did.
+    /// Returns the kernel message about corrupt memory or a crash, if any host's console has one.
     pub fn crash(&mut self) -> Option<String> {
         const WORDS: [&str; 5] =
             ["general protection fault", "BUG: ", "Oops: ", "Kernel panic", "segfault at"];
@@ -80,12 +78,12 @@ impl Consoles {
         })
     }
 
-    /// How often it is there, on all hosts together.
+    /// Counts the occurrences of a text in all consoles.
     pub fn count(&mut self, words: &str) -> usize {
         self.texts().map(|(_, text)| text.matches(words).count()).sum()
     }
 
-    /// The rest of each whole line that begins with a word and ends with a full stop.
+    /// Returns the rest of each complete line that begins with `word` and ends with a full stop.
     pub fn said(&mut self, word: &str) -> Vec<String> {
         let texts: Vec<String> = self.texts().map(|(_, text)| without_kernel(&text)).collect();
         let lines = texts.iter().flat_map(|text| text.lines());
@@ -113,14 +111,14 @@ impl Consoles {
 struct Run {
     path: PathBuf,
     came: bool,
-    /// The rest of a line that was begun elsewhere, if it came.
+    /// After a migration, the rest of a line that began on the previous host.
     head: String,
     ticks: Vec<u32>,
-    /// The beginning of a line.
+    /// The incomplete last line.
     tail: String,
 }
 
-/// What a console shows without what the guest's kernel says between, also in the middle of a line.
+/// Removes kernel messages from console output, even from the middle of a line.
 fn without_kernel(text: &str) -> String {
     let mut lines = String::new();
     let mut rest = text;
@@ -153,7 +151,7 @@ impl Run {
         Run { path, came, head: head.to_owned(), ticks, tail: tail.to_owned() }
     }
 
-    /// Whether it goes on where another one ended. A guest moves in the middle of a line, too.
+    /// Whether this run continues where another one ended. A migration can split a line.
     fn follows(&self, other: &Run) -> bool {
         let (Some(first), Some(last)) = (self.ticks.first(), other.ticks.last()) else {
             return false;
@@ -174,7 +172,7 @@ impl fmt::Debug for Run {
 }
 
 #[test]
-fn what_the_kernel_says_in_the_middle_of_a_line_hides_no_tick() {
+fn kernel_message_inside_a_line_hides_no_tick() {
     for (text, ticks) in [
         ("up\ntick 1\r\ntick 2\r\n", &[1, 2][..]),
         ("up\ntick 1\r\n[  160.132600] clocksource: tsc\r\ntick 2\r\n", &[1, 2]),
@@ -188,7 +186,7 @@ fn what_the_kernel_says_in_the_middle_of_a_line_hides_no_tick() {
 }
 
 #[test]
-fn a_guest_that_moves_in_the_middle_of_a_line_misses_no_tick() {
+fn migration_inside_a_line_loses_no_tick() {
     let rows = [
         ("up\ntick 1\ntick 2\n", "tick 3\ntick 4\n", true),
         ("up\ntick 1\ntick 2\nti", "ck 3\ntick 4\n", true),

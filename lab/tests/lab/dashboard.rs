@@ -12,14 +12,14 @@ use crate::{
 /// How long the browser may take, in seconds.
 const PATIENCE: &str = "600";
 
-/// What cannot be run here of what the pages are tested with.
+/// Returns the first program that the browser tests need and that is missing.
 fn missing() -> Option<OsString> {
     let chromium = std::env::var_os("CHROMIUM").unwrap_or_else(|| "/usr/bin/chromium".into());
     let runs = |program: &OsString| Command::new(program).arg("--version").output().is_ok();
     [chromium, "node".into(), "npm".into()].into_iter().find(|program| !runs(program))
 }
 
-/// What is done with them is in `web/test/real/`.
+/// The browser's steps are in `web/test/real/`.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_real_guest_is_used_in_the_dashboard() {
     if !possible("the dashboard with a real guest") {

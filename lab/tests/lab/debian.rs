@@ -1,4 +1,4 @@
-//! An ordinary Debian 12, from a disk image as its users download them.
+//! Boots an ordinary Debian 12 cloud image.
 
 use std::{
     path::PathBuf,

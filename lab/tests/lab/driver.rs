@@ -1,4 +1,4 @@
-//! The libvirt driver does what every driver must.
+//! Tests of the libvirt driver: the conformance suite, and cases specific to libvirt.
 
 mod adopt;
 mod relocate;
@@ -39,7 +39,7 @@ use crate::{
     traveller::possible,
 };
 
-/// A host with a driver, and all that its guests are made of.
+/// A host with a driver, and the image for its guests.
 pub struct Libvirt {
     pub host: DriverHost,
     pub driver: RemoteDriver,
@@ -62,7 +62,7 @@ fn file(part: Part, path: &Path) -> File {
 }
 
 impl Libvirt {
-    /// The driver of a host, once it answers.
+    /// Connects to a host's driver, and waits until it responds.
     pub async fn of(host: DriverHost) -> Libvirt {
         let Guest { kernel, initrd, .. } = guest().clone();
         let files = vec![file(Part::Kernel, &kernel), file(Part::Initrd, &initrd)];
@@ -97,7 +97,8 @@ impl Fixture for Libvirt {
         Order {
             vm: id(n),
             project: name("red"),
-            // Half of them are: both kinds of networks are there to the end, and on both ends of a way.
+            // Isolate every other VM, so that both kinds of networks are used throughout, and on both ends of a
+            // migration.
             isolated: n.is_multiple_of(2),
             spec: Arc::new(VmSpec {
                 cmdline: "g.noshell=1".to_owned(),
@@ -120,7 +121,7 @@ impl Fixture for Libvirt {
         let disk = self.host.state().join("bodies").join(vm.to_string()).join("disk-0.qcow2");
         let hidden = disk.with_extension("away");
         let (from, to) = if away { (disk, hidden) } else { (hidden, disk) };
-        // There may be none.
+        // The VM may have no disk.
         let _ = std::fs::rename(from, to);
     }
 
@@ -162,12 +163,12 @@ impl Libvirt {
         }
     }
 
-    /// Waits until the guest has come up so many times.
+    /// Waits until the guest has booted `boots` times.
     async fn await_boots(&self, vm: VmId, boots: usize) {
         self.await_said(vm, "GUEST-UP", boots).await;
     }
 
-    /// Waits until the guest has said something so many times.
+    /// Waits until the guest's console has a text `times` times.
     async fn await_said(&self, vm: VmId, what: &str, times: usize) {
         let begun = Instant::now();
         loop {
@@ -184,7 +185,7 @@ impl Libvirt {
         }
     }
 
-    /// Waits until so many layers are left of a VM's disk.
+    /// Waits until a VM's disks have exactly `layers` files.
     async fn await_layers(&self, vm: VmId, layers: usize) {
         let directory = self.host.state().join("bodies").join(vm.to_string());
         let begun = Instant::now();
@@ -202,7 +203,7 @@ impl Libvirt {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn libvirt_guests_bear_what_others_do() {
+async fn libvirt_driver_tolerates_outside_interference() {
     if !possible("what others do to the libvirt driver's guests") {
         return;
     }
@@ -217,18 +218,18 @@ async fn libvirt_guests_bear_what_others_do() {
     driver.start(&order).await.unwrap();
     libvirt.await_boots(vm, 1).await;
 
-    // It did not shut itself down.
+    // SIGTERM to QEMU counts as a crash: the guest did not shut itself down.
     libvirt.signal(vm, Signal::TERM);
     libvirt.await_instance(vm, |seen| seen == Observed::Stopped(Ended::Crashed)).await;
 
-    // What somebody has saved is not taken up by a start.
+    // A start boots the guest, and ignores a managed save.
     driver.start(&order).await.unwrap();
     libvirt.await_boots(vm, 2).await;
     libvirt.host.virsh(&["managedsave", &domain]).unwrap();
     driver.start(&order).await.unwrap();
     libvirt.await_boots(vm, 3).await;
 
-    // A QEMU that hangs holds up its own calls alone, and can be ended.
+    // A hanging QEMU blocks only its own calls, and can be killed.
     libvirt.signal(vm, Signal::STOP);
     let paused =
         tokio::time::timeout(Duration::from_secs(2), driver.pausing().unwrap().pause(vm, fence))
@@ -240,7 +241,7 @@ async fn libvirt_guests_bear_what_others_do() {
         assert!(all.instances.iter().any(|seen| seen.vm == vm), "{all:?}");
         assert!(begun.elapsed() < Duration::from_secs(2), "a look took {:?}", begun.elapsed());
     }
-    // Nor does one whose record is damaged hide the others, or count as absent.
+    // An instance with a corrupt record neither hides the others nor counts as absent.
     let damaged = libvirt.order(Fence::new(1, 1));
     driver.prepare(&damaged).await.unwrap();
     std::fs::write(libvirt.host.record(&damaged.vm.to_string()), "{").unwrap();
@@ -251,7 +252,7 @@ async fn libvirt_guests_bear_what_others_do() {
     driver.kill(vm, fence).await.unwrap();
     libvirt.await_instance(vm, |seen| matches!(seen, Observed::Stopped(_))).await;
 
-    // What a backup tool has left does not keep it.
+    // A libvirt snapshot that a backup tool has left does not block the release.
     libvirt.host.virsh(&["snapshot-create-as", &domain, "left"]).unwrap();
     driver.release(vm, fence).await.unwrap();
     libvirt.await_instance(vm, |seen| seen == Observed::Absent).await;
@@ -259,7 +260,7 @@ async fn libvirt_guests_bear_what_others_do() {
 
 /// A guest counts its boots on its disk.
 #[tokio::test(flavor = "multi_thread")]
-async fn libvirt_guests_find_what_snapshots_keep() {
+async fn libvirt_rollbacks_and_clones_have_the_snapshots_data() {
     if !possible("snapshots of the libvirt driver's guests") {
         return;
     }
@@ -275,7 +276,7 @@ async fn libvirt_guests_find_what_snapshots_keep() {
     driver.start(&order).await.unwrap();
     libvirt.await_said(vm, "disk-count 1", 1).await;
 
-    // While the guest runs.
+    // Take a snapshot while the guest runs.
     order.disks.kept = vec![layer(5)];
     reconfigure(&order).await;
     driver.kill(vm, fence).await.unwrap();
@@ -297,7 +298,7 @@ async fn libvirt_guests_find_what_snapshots_keep() {
     libvirt.await_said(clone.vm, "disk-count 3", 1).await;
     driver.release(clone.vm, clone.fence).await.unwrap();
 
-    // Without snapshots one layer is left, with what was written last.
+    // Without snapshots, one layer with the latest data is left.
     order.disks.kept.clear();
     reconfigure(&order).await;
     libvirt.await_layers(vm, 1).await;
@@ -307,16 +308,16 @@ async fn libvirt_guests_find_what_snapshots_keep() {
     driver.release(vm, fence).await.unwrap();
 }
 
-/// A guest that counts its boots on its disk.
+/// Returns an order whose guest counts its boots on its disk.
 fn counting(order: Order, size_mib: u32) -> Order {
     let cmdline = "g.noshell=1 g.count=1".to_owned();
     let disks = vec![Disk { size_mib }];
     Order { spec: Arc::new(VmSpec { cmdline, disks, ..VmSpec::clone(&order.spec) }), ..order }
 }
 
-/// The merge of a layer is under way when the next snapshot is taken, and that is cloned.
+/// A snapshot is taken while a layer is being merged, and is then cloned.
 #[tokio::test(flavor = "multi_thread")]
-async fn libvirt_clones_what_was_to_be_merged() {
+async fn libvirt_clones_a_snapshot_taken_during_a_merge() {
     if !possible("clones of the libvirt driver's guests") {
         return;
     }
@@ -330,7 +331,7 @@ async fn libvirt_clones_what_was_to_be_merged() {
     driver.start(&order).await.unwrap();
     libvirt.await_said(vm, "disk-count 1", 1).await;
     driver.kill(vm, fence).await.unwrap();
-    // So much takes seconds to merge.
+    // This much data takes seconds to merge.
     let directory = libvirt.host.state().join("bodies").join(vm.to_string());
     let mut files = std::fs::read_dir(&directory).unwrap().map(|file| file.unwrap().path());
     let is_newer = |file: &PathBuf| {

@@ -1,5 +1,5 @@
-//! Hosts are lost in every way; VMs that may be made anew run elsewhere afterwards, those that are to stay
-//! run on where they can, and no two instances of one VM ever ran at one time.
+//! Hosts are lost in every way. VMs with failover then run elsewhere, those with `stay` keep running where possible,
+//! and no VM ever runs twice.
 
 use std::{
     path::PathBuf,
@@ -27,26 +27,26 @@ const PATIENCE: Duration = Duration::from_secs(120);
 /// How a host is lost.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Way {
-    /// Everything on it ends at once.
+    /// A power cut kills all its processes.
     Power,
-    /// Its node is killed, and the guests run on.
+    /// Its node is killed, and the guests keep running.
     NodeKilled,
-    /// Its node stands still, and the guests run on.
+    /// Its node is paused, and the guests keep running.
     NodePaused,
-    /// Its node and its driver stand still, and the driver has a call to make.
+    /// Its node is paused, and so is its driver, with a call pending.
     DriverPaused,
-    /// Nobody reaches it, and everything on it runs on.
+    /// It is partitioned from the others, and keeps running.
     Cut,
-    /// Its node and its guard stand still: only an agent or a watchdog is left.
+    /// Its node and its guard are paused, so only an agent or a watchdog can fence it.
     GuardPaused,
-    /// Its node stands still, and its guard too just before it would end guests.
+    /// Its node is paused, and its guard too, just before it would end guests.
     GuardPausedLate,
 }
 
-/// What guards alone cope with.
+/// The failures that guards handle alone.
 const WAYS: &[Way] = &[Way::Power, Way::NodeKilled, Way::NodePaused, Way::DriverPaused, Way::Cut];
 
-/// When a guest's consoles grew: for each host, first and last.
+/// Records the first and last time that a guest's console log grew on each host.
 struct Consoles {
     stop: Arc<AtomicBool>,
     watch: JoinHandle<Vec<Option<(Instant, Instant)>>>,
@@ -83,7 +83,7 @@ impl Consoles {
     }
 }
 
-/// QEMU's own word, from a host's libvirt, of when guests began to execute there or went on.
+/// Collects QEMU's RESUME events from a host's libvirt.
 struct Resumes {
     events: Child,
     said: PathBuf,
@@ -104,7 +104,7 @@ impl Resumes {
         Resumes { events, said }
     }
 
-    /// How often a VM's guest did.
+    /// Stops, and returns how often a VM's guest was started or resumed.
     fn end(mut self, vm: &str) -> usize {
         self.events.kill().unwrap();
         self.events.wait().unwrap();
@@ -167,20 +167,20 @@ pub async fn act(client: &Client, name: &str, verb: &str) {
     outcome.unwrap();
 }
 
-/// A VM that says every tenth of a second that it runs.
+/// Returns the spec of a VM that prints a tick ten times a second.
 fn ticking(failover: &str) -> v1::VmSpec {
     let cmdline = "g.tick=0.1 g.noshell=1".to_owned();
     v1::VmSpec { cmdline, failover: failover.to_owned(), ..spec("tiny") }
 }
 
-/// What guards with watchdogs cope with, and what watchdogs have no business with.
+/// The failures that watchdogs handle, and one in which they must not fire.
 const WAYS_WITH_WATCHDOGS: &[Way] = &[Way::GuardPaused, Way::GuardPausedLate, Way::Cut];
 
-/// What agents cope with.
+/// The failures that fencing agents handle.
 const WAYS_WITH_AGENTS: &[Way] = &[Way::Cut, Way::GuardPaused, Way::Power];
 
-/// One host is lost and comes back; the answer is how long `web` was away. Where there are agents the host
-/// is off afterwards, however it was lost; where there are watchdogs, only if its guard stood still.
+/// Loses one host and brings it back. Returns the downtime of `web`. An agent always powers the host off; a watchdog
+/// does only if the guard was paused.
 async fn lose(cluster: &mut Cluster, way: Way, fencing: Fencing, round: usize) -> Duration {
     let client = cluster.client().unwrap();
     let agents = fencing == Fencing::GuardsAndAgents;
@@ -215,7 +215,7 @@ async fn lose(cluster: &mut Cluster, way: Way, fencing: Fencing, round: usize) -
             await_phase(&client, "web", "stopped", PATIENCE).await;
             cluster.pause_driver(victim).unwrap();
             act(&client, "web", "start").await;
-            // The call is on its way by then.
+            // By then the node has sent the call.
             tokio::time::sleep(Duration::from_secs(2)).await;
             cluster.pause(victim).unwrap();
         }
@@ -261,7 +261,7 @@ async fn lose(cluster: &mut Cluster, way: Way, fencing: Fencing, round: usize) -
         Way::NodePaused => cluster.resume(victim).unwrap(),
         Way::DriverPaused => {
             cluster.resume(victim).unwrap();
-            // The host is driven again before the late call is made.
+            // Let the node take over the host again before the late call runs.
             tokio::time::sleep(Duration::from_secs(3)).await;
             cluster.resume_driver(victim).unwrap();
         }
@@ -313,7 +313,7 @@ async fn await_tick(cluster: &Cluster, host: &str, vm: &str) {
     }
 }
 
-/// What was left on the lost host is removed, and no late call brings it back.
+/// Waits until the lost host has removed the old instance, and checks that no late call has restarted it.
 async fn await_gone(cluster: &Cluster, node: usize, vm: &str) {
     let begun = Instant::now();
     while cluster.instance_directory(node, vm).exists() {
@@ -323,7 +323,7 @@ async fn await_gone(cluster: &Cluster, node: usize, vm: &str) {
     assert!(cluster.guests_of(node, vm).is_empty());
 }
 
-/// FAILOVER_ROUNDS=20 loses a host so often in each way, FAILOVER_WAYS=Cut,Power in these alone.
+/// `FAILOVER_ROUNDS=20` sets the rounds for each kind of failure, and `FAILOVER_WAYS=Cut,Power` selects kinds.
 async fn lose_hosts(fencing: Fencing, ways: &[Way]) {
     if !possible("lost hosts with real guests") {
         return;
@@ -352,9 +352,9 @@ async fn a_lost_host_costs_no_guest_and_doubles_none() {
     lose_hosts(Fencing::Guards, WAYS).await;
 }
 
-/// A guard whose clock is slow counts to its deadline for longer than it should, and is done in time.
+/// A guard with a slow clock reaches its deadline late, but still ends the guests in time.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_slow_clock_costs_no_guest_and_doubles_none() {
+async fn host_with_a_slow_clock_fails_over_without_duplicate_guests() {
     if !possible("a lost host whose clock is slow") {
         return;
     }
@@ -381,14 +381,14 @@ async fn an_agent_is_faster_than_a_lease() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_watchdog_covers_a_guard_that_stands_still() {
+async fn watchdog_fences_a_host_whose_guard_is_paused() {
     if !has_watchdog() {
         return;
     }
     lose_hosts(Fencing::Watchdogs, WAYS_WITH_WATCHDOGS).await;
 }
 
-/// A node is upgraded, and away for longer than agents wait and leases last.
+/// A node is down for an upgrade, for longer than the lease and the agents' delay.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_planned_upgrade_costs_no_guest() {
     const AWAY: Duration = Duration::from_secs(30);
@@ -413,7 +413,7 @@ async fn a_planned_upgrade_costs_no_guest() {
     assert!(row.status == "ready" && row.away_ms > 0, "{row:?}");
     assert_eq!(cluster.guests_of(victim, &web.id), guests, "its guest has ended");
     assert_eq!(cluster.kill(victim).unwrap().and_then(|ended| ended.code()), Some(0));
-    // The new program brings its own driver.
+    // An upgrade also replaces the driver.
     cluster.kill_driver(victim).unwrap();
     cluster.run(victim).unwrap();
     await_hosts(&others, "back", |host| host.status == "ready" && host.away_ms == 0).await;

@@ -1,4 +1,4 @@
-//! What a real guest finds: its CPU and the hardware addresses of its cards; and where it is reached.
+//! The hardware that a real guest sees: CPU, MAC addresses, firmware, TPM and screen. Also its IP addresses.
 
 use std::{
     io::Read,
@@ -16,9 +16,9 @@ use crate::{
 
 const PATIENCE: Duration = Duration::from_secs(120);
 
-/// Without KVM too: each of these instructions is one that distributions stop without.
+/// Distributions do not boot without these CPU features, so they must exist even without KVM.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_guest_finds_what_it_was_promised() {
+async fn guest_sees_its_cpu_model_and_mac_address() {
     if !possible("a guest's hardware") {
         return;
     }
@@ -41,7 +41,7 @@ async fn a_guest_finds_what_it_was_promised() {
         };
         create(&client, name, wanted).await.unwrap();
         let begun = Instant::now();
-        // Its agent tells where it is reached: no DHCP server here has given it anything.
+        // The address comes from the guest agent: no DHCP server has assigned it.
         let vm = loop {
             let vm = get(&client, name).await.unwrap();
             if !vm.addresses.is_empty() {
@@ -63,7 +63,7 @@ async fn a_guest_finds_what_it_was_promised() {
     assert!(shown.contains("x86-64-v3") && shown.contains("\"cpu\""), "{shown}");
 }
 
-/// Waits until a guest has said that it is up; false when its host lacks a package for it, and says which.
+/// Waits until a guest has booted. Returns false if its host lacks ovmf or swtpm.
 async fn comes_up(client: &Client, name: &str) -> bool {
     let begun = Instant::now();
     loop {
@@ -80,7 +80,7 @@ async fn comes_up(client: &Client, name: &str) -> bool {
     }
 }
 
-/// What a guest's screen says first to whoever connects.
+/// Returns the first bytes that a guest's VNC socket sends.
 fn greeting(cluster: &Cluster, vm: &v1::Vm) -> String {
     let screen = cluster.console_file(&vm.host, &vm.id).with_file_name("qemu").join("screen");
     let mut greeting = [0; 4];
@@ -89,13 +89,13 @@ fn greeting(cluster: &Cluster, vm: &v1::Vm) -> String {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn firmware_tpm_and_screen_go_with_the_guest() {
+async fn firmware_tpm_and_screen_survive_a_migration() {
     if !possible("a guest's firmware, TPM and screen") {
         return;
     }
     let cluster = real_cluster(Fencing::None, InjectedBug::Nothing).await;
     let client = cluster.client().unwrap();
-    // UEFI boots no ELF file.
+    // UEFI cannot boot an ELF file.
     let kernel = guest().kernel.with_file_name("vmlinuz");
     Guest { kernel, ..guest().clone() }.import(&cluster, "compressed").unwrap();
     let wanted = v1::VmSpec {
@@ -121,7 +121,7 @@ async fn firmware_tpm_and_screen_go_with_the_guest() {
     assert_ne!(after.host, before.host);
     assert_eq!(greeting(&cluster, &after), "RFB ");
 
-    // It starts there with what has come.
+    // It must also restart on the new host, with the migrated state.
     cluster.novacron(0, &["vm", "stop", "efi", "--force"]).unwrap();
     cluster.novacron(0, &["vm", "start", "efi"]).unwrap();
     await_phase(&client, "efi", "running", PATIENCE).await;

@@ -1,4 +1,4 @@
-//! What the tests share.
+//! Helpers that the tests share.
 
 use std::{
     path::PathBuf,
@@ -10,7 +10,7 @@ use client::{Client, v1};
 use novacron_lab::{Cluster, ClusterOptions, Fencing, Guest, Hosts};
 use v1::{images_client::ImagesClient, vms_client::VmsClient};
 
-/// Where the programs lie: cargo builds them beside the tests.
+/// Returns the directory of the binaries, which cargo builds beside the tests.
 pub fn programs() -> PathBuf {
     let test = std::env::current_exe().unwrap();
     test.parent().unwrap().parent().unwrap().to_owned()
@@ -28,7 +28,7 @@ pub async fn cluster_with(nodes: usize, hosts: Hosts, fencing: Fencing) -> Clust
     start(ClusterOptions { nodes, fencing, ..options(hosts) }).await
 }
 
-/// Three nodes that are well, and nothing that would fence them.
+/// Returns the options for three nodes without bugs or fencing.
 pub fn options(hosts: Hosts) -> ClusterOptions {
     ClusterOptions::new(3, hosts, programs())
 }
@@ -37,7 +37,7 @@ pub async fn start(options: ClusterOptions) -> Cluster {
     Cluster::start(options, |step| println!("{step}")).await.unwrap()
 }
 
-/// The tiny guest. The first test that asks makes it.
+/// Returns the tiny guest, which is built on first use.
 pub fn guest() -> &'static Guest {
     static MADE: OnceLock<Guest> = OnceLock::new();
     MADE.get_or_init(|| Guest::make(&programs()).unwrap())

@@ -1,4 +1,4 @@
-//! What nodes log: objects whose fields have the names that docs/logging.md gives them, and no secret at any level.
+//! Nodes log JSON objects with the fields in docs/logging.md, and no secret at any level.
 
 use std::{
     collections::BTreeSet,
@@ -17,7 +17,7 @@ use crate::harness::{await_phase, create, options, simulated_image, spec, start}
 const PATIENCE: Duration = Duration::from_secs(60);
 const USER_DATA: &str = "#cloud-config\npassword: hunter2\n";
 
-/// What is told of operations, by [`of_operation`].
+/// The expected lines about operations, as [`of_operation`] summarizes them.
 const EXPECTED: [&str; 3] = [
     "vm-operations create prepare running simulator",
     "vm-operations create start done simulator",
@@ -25,13 +25,13 @@ const EXPECTED: [&str; 3] = [
 ];
 
 #[tokio::test(flavor = "multi_thread")]
-async fn lines_are_objects_and_tell_no_secret() {
+async fn log_lines_are_json_without_secrets() {
     let options = ClusterOptions { json_log: Some("trace"), ..options(Hosts::Simulated) };
     let cluster = start(options).await;
     cluster.await_voters(3).await.unwrap();
     let client = cluster.client().unwrap();
     simulated_image(&client).await;
-    // Secrets of every kind are made and given out, and credentials are used.
+    // Create secrets of every kind, and use credentials.
     let vm = v1::VmSpec { user_data: USER_DATA.to_owned(), ..spec("none") };
     create(&client, "web", vm).await.unwrap();
     await_phase(&client, "web", "running", PATIENCE).await;
@@ -65,7 +65,7 @@ async fn lines_are_objects_and_tell_no_secret() {
     let last = |text: &str| text.rsplit('.').next().unwrap().to_owned();
     let admin = last(&cluster.access.bearer);
     let secrets = ["hunter2".to_owned(), last(&token), last(&bearer), admin];
-    // What ended is written down a moment later.
+    // An operation is logged a moment after it has ended.
     let begun = Instant::now();
     loop {
         tokio::time::sleep(Duration::from_millis(500)).await;
@@ -76,7 +76,7 @@ async fn lines_are_objects_and_tell_no_secret() {
     }
 }
 
-/// What nodes have told of operations so far; no line tells a secret.
+/// Returns the summaries of the operations logged so far, and checks that no line has a secret.
 fn told(cluster: &Cluster, secrets: &[String]) -> BTreeSet<String> {
     let mut told = BTreeSet::new();
     for node in 0..3 {
@@ -86,7 +86,7 @@ fn told(cluster: &Cluster, secrets: &[String]) -> BTreeSet<String> {
                 assert!(!line.contains(secret.as_str()), "a secret is told: {line}");
             }
             let line: Value = serde_json::from_str(line).unwrap_or_else(|_| panic!("{line}"));
-            // Libraries may have nothing to say in words.
+            // Libraries may log without a message.
             let ours = line["target"].as_str().is_some_and(|target| target.starts_with("novacron"));
             for field in ["timestamp", "level", "target", "message"] {
                 assert!(
@@ -102,14 +102,14 @@ fn told(cluster: &Cluster, secrets: &[String]) -> BTreeSet<String> {
     told
 }
 
-/// What a line about an operation says, in a few words.
+/// Summarizes a log line about an operation.
 fn of_operation(line: &Value) -> String {
     let text = |field: &str| line[field].as_str().unwrap_or_else(|| panic!("no {field}: {line}"));
     assert!(line["duration_ms"].is_u64(), "{line}");
     assert!(text("operation_id").len() == 36 && text("vm_id").len() == 36, "{line}");
     assert!(text("node").starts_with('n'), "{line}");
     let (service, operation, status) = (text("service"), text("operation"), text("status"));
-    // Of a VM that goes nowhere.
+    // These operations have no source host.
     assert!(line["source_provider"].is_null(), "{line}");
     let phase = line["phase"].as_str().unwrap_or("none");
     let host = line["dest_provider"].as_str().unwrap_or("nowhere");

@@ -1,5 +1,5 @@
-//! Real guests move between real hypervisors, and never miss a tick; VMs that stand still or are stopped
-//! move too, and execute nowhere meanwhile.
+//! Real guests migrate between real hypervisors without losing a tick. Paused and stopped VMs migrate too, and do not
+//! run meanwhile.
 
 use std::time::Instant;
 
@@ -27,7 +27,7 @@ async fn a_guest_moves_and_never_misses_a_tick() {
     }
 }
 
-/// Moves a guest twice; false when QEMU damaged it on its way.
+/// Migrates a guest twice. Returns false if QEMU corrupted it.
 async fn moves_twice(cluster: &Cluster, client: &Client, name: &str, disks: Vec<v1::Disk>) -> bool {
     let mut guest = Traveller::create(client, name, "", disks).await;
     for moves in 1..=2 {
@@ -62,7 +62,7 @@ async fn moves_twice(cluster: &Cluster, client: &Client, name: &str, disks: Vec<
     true
 }
 
-/// Moves a VM that does not execute; nobody executes it meanwhile.
+/// Migrates a paused or stopped VM, and checks that it does not run meanwhile.
 async fn move_still(cluster: &Cluster, client: &Client, vm: &v1::Vm) -> v1::Vm {
     let asked = Instant::now();
     let operation = migrate(client, &vm.name, "", 0).await;
@@ -80,7 +80,7 @@ async fn move_still(cluster: &Cluster, client: &Client, vm: &v1::Vm) -> v1::Vm {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn what_does_not_execute_moves_too() {
+async fn paused_and_stopped_vms_migrate() {
     if !possible("moves of VMs that stand still") {
         return;
     }
@@ -103,7 +103,7 @@ async fn what_does_not_execute_moves_too() {
     assert!(guest.goes_on(&cluster, 5).await);
     assert_eq!(guest.complaints(&cluster), [""; 0]);
 
-    // It was booted once with its disk before it moved, and finds it there as it left it.
+    // The guest has booted once with this disk, so after the move it must count 2.
     cluster.novacron(0, &["vm", "stop", "still", "--force"]).unwrap();
     await_phase(&client, "still", "stopped", PATIENCE).await;
     let vm = get(&client, "still").await.unwrap();

@@ -1,4 +1,4 @@
-//! Real guests and their disks outlive whoever has forgotten them.
+//! Real guests and their disks survive when the cluster no longer knows them.
 
 use std::time::{Duration, Instant};
 
@@ -10,7 +10,7 @@ use crate::{
     traveller::{PATIENCE, possible, real_cluster},
 };
 
-/// Asks with a command until the answer has `words` in it.
+/// Repeats a command until its output contains `words`.
 async fn await_answer(cluster: &Cluster, arguments: &[&str], words: &str) -> String {
     let begun = Instant::now();
     loop {
@@ -38,7 +38,7 @@ async fn guests_outlive_their_cluster() {
     }
     let (web, db) = (get(&client, "web").await.unwrap().id, get(&client, "db").await.unwrap().id);
 
-    // A disk that is not there is not made anew.
+    // A missing disk is not recreated.
     cluster.novacron(0, &["volume", "create", "data", "--size", "8M"]).unwrap();
     cluster.novacron(0, &["vm", "attach", "db", "data"]).unwrap();
     cluster.novacron(0, &["vm", "stop", "db", "--force"]).unwrap();
@@ -54,7 +54,7 @@ async fn guests_outlive_their_cluster() {
     std::fs::rename(&away, &disk).unwrap();
     cluster.novacron(0, &["vm", "start", "db"]).unwrap();
 
-    // The cluster is founded anew on the same machine.
+    // Create a new cluster on the same machine.
     let guests = cluster.guests(0);
     assert_eq!(guests.len(), 2);
     cluster.kill(0).unwrap();
@@ -76,7 +76,7 @@ async fn guests_outlive_their_cluster() {
     cluster.write_access(&access).unwrap();
     let said = await_answer(&cluster, &["host", "orphans", "h1"], "web").await;
     assert!(said.contains("db") && said.contains(&web), "{said}");
-    // Longer than it takes until everything is looked over.
+    // Longer than the interval at which the node checks all instances.
     tokio::time::sleep(Duration::from_secs(12)).await;
     assert_eq!(cluster.guests(0), guests);
 
@@ -88,7 +88,7 @@ async fn guests_outlive_their_cluster() {
     assert!(!cluster.instance_directory(0, &web).exists());
     assert!(disk.exists());
 
-    // A person may want none of them.
+    // `empty-host` refuses a host that belongs to the node.
     cluster.kill(0).unwrap();
     let said = cluster.novacron(0, &["node", "empty-host", "h1", "--yes"]).unwrap_err().to_string();
     assert!(said.contains("are its own"), "{said}");

@@ -1,5 +1,4 @@
-//! Links between hosts are cut; the larger side goes on, the smaller one answers nothing that may
-//! be wrong.
+//! Network partitions: the majority continues, and the minority gives no stale response.
 
 use std::time::{Duration, Instant};
 
@@ -10,16 +9,16 @@ use crate::harness::{cluster, create, get, simulated_image, spec};
 
 const PATIENCE: Duration = Duration::from_secs(60);
 
-/// What is done to the leader, and how it is seen to have happened.
+/// A fault of the leader.
 #[derive(Clone, Copy, Debug)]
 enum Fault {
-    /// It hears nobody and nobody hears it.
+    /// It is isolated in both directions.
     Alone,
-    /// It is heard and hears nobody.
+    /// It can send, but not receive.
     Deaf,
-    /// It hears and is not heard.
+    /// It can receive, but not send.
     Mute,
-    /// Its process stands still.
+    /// Its process is paused.
     Paused,
 }
 
@@ -43,12 +42,12 @@ impl Fault {
     }
 }
 
-/// Creates a VM that is not started, as soon as these nodes let it.
+/// Creates a VM, retrying until these nodes accept it. Returns how long that took.
 async fn write(client: &Client, name: &str) -> Duration {
     let begun = Instant::now();
     while let Err(error) = create(client, name, spec("none")).await {
         if error.code() == Some(Code::AlreadyExists) {
-            // An attempt that seemed to have failed had not.
+            // An indeterminate attempt had succeeded.
             break;
         }
         assert!(begun.elapsed() < PATIENCE, "{name}: {error}");
@@ -56,7 +55,8 @@ async fn write(client: &Client, name: &str) -> Duration {
     begun.elapsed()
 }
 
-/// Asks for what was acknowledged by the others. It may not answer, but never that there is nothing.
+/// Reads a VM that the majority has acknowledged. The read may fail, but never with NOT_FOUND. Returns whether it
+/// succeeded.
 async fn assert_not_stale(cut_off: &Client, name: &str) -> bool {
     let answer = get(cut_off, name).await;
     let code = answer.as_ref().err().and_then(client::Error::code);
@@ -64,7 +64,7 @@ async fn assert_not_stale(cut_off: &Client, name: &str) -> bool {
     answer.is_ok()
 }
 
-/// Waits until all nodes stand at the same place of the same history.
+/// Waits until all nodes have the same revision and history hash.
 async fn await_same_history(cluster: &Cluster) {
     let begun = Instant::now();
     loop {
@@ -104,7 +104,7 @@ async fn a_leader_that_is_cut_off_is_replaced_and_serves_nothing_stale() {
             assert_not_stale(&cut_off, &name).await;
         }
         fault.mend(&cluster, leader);
-        // Its first answer afterwards knows what it has missed.
+        // Its first response after healing must include the write that it missed.
         let begun = Instant::now();
         while !assert_not_stale(&cut_off, &name).await {
             assert!(begun.elapsed() < PATIENCE, "{fault:?}: it does not answer any more");

@@ -1,14 +1,14 @@
-//! Pictures of screens in text mode, and what is written there.
+//! Reads the text in screenshots of a VGA text mode.
 
 use std::io::Read;
 
 use flate2::read::ZlibDecoder;
 
-/// The firmware of a guest's graphics card, which brings the letters.
+/// The VGA BIOS, which contains the font.
 const FIRMWARE: &str = "/usr/share/seabios/vgabios-stdvga.bin";
-/// The second letter, a face. The first is as large and empty, and the others follow.
+/// The font's second glyph, a face. The first is empty and of the same size, and the others follow.
 const FACE: [u8; HEIGHT] = *b"\0\0\x7e\x81\xa5\x81\x81\xbd\x99\x81\x81\x7e\0\0\0\0";
-/// Lines of a letter. Each is a byte, one bit a pixel.
+/// The lines of a glyph. Each is a byte, with one bit per pixel.
 const HEIGHT: usize = 16;
 const COLUMNS: usize = 80;
 
@@ -19,7 +19,7 @@ pub struct Picture {
 }
 
 impl Picture {
-    /// Reads what QEMU writes: three bytes a pixel, not interlaced.
+    /// Decodes a PNG as QEMU writes it: three bytes per pixel, not interlaced.
     pub fn from_png(png: &[u8]) -> Picture {
         let (mut rest, mut size, mut packed) = (&png[8..], [0; 2], Vec::new());
         while let Some((head, after)) = rest.split_at_checked(8) {
@@ -32,7 +32,7 @@ impl Picture {
                 b"IDAT" => packed.extend_from_slice(data),
                 _ => {}
             }
-            // A checksum follows.
+            // Skip the checksum.
             rest = &next[4..];
         }
         let mut lines = Vec::new();
@@ -47,7 +47,7 @@ impl Picture {
         Picture { width, lit }
     }
 
-    /// What is written on a black screen, each line as long as the screen is wide.
+    /// Returns the text on a black screen. Each line has the screen's full width.
     pub fn text(&self) -> String {
         let firmware = std::fs::read(FIRMWARE).unwrap();
         let face = firmware.windows(HEIGHT).position(|it| it == FACE).unwrap();
@@ -71,7 +71,7 @@ fn number(bytes: &[u8]) -> usize {
     bytes.iter().fold(0, |number, byte| number << 8 | usize::from(*byte))
 }
 
-/// A line of a PNG tells only how it differs from what is left of each byte and above it.
+/// Reverses the PNG filter of a line, which stores each byte's difference from its left and upper neighbours.
 fn unfiltered(filter: u8, line: &[u8], above: &[u8]) -> Vec<u8> {
     let mut bytes: Vec<u8> = Vec::with_capacity(line.len());
     for (at, differs) in line.iter().enumerate() {
@@ -82,7 +82,7 @@ fn unfiltered(filter: u8, line: &[u8], above: &[u8]) -> Vec<u8> {
             1 => left,
             2 => up,
             3 => i16::midpoint(left, up),
-            // The one that is nearest to how the three go on.
+            // The Paeth predictor.
             4 => [left, up, corner]
                 .into_iter()
                 .min_by_key(|it| (left + up - corner - it).abs())

@@ -1,4 +1,4 @@
-//! What is broken on purpose is noticed by the word of the QEMUs, not by luck.
+//! QEMU's own execution records reliably detect injected bugs.
 
 use std::time::{Duration, Instant, SystemTime};
 
@@ -14,7 +14,7 @@ use crate::{
     traveller::{PATIENCE, Traveller, migrate, operation_of, possible, real_cluster},
 };
 
-/// Whether two are seen, in this time, to have executed a guest at one time.
+/// Whether two executions of a guest overlap before the timeout.
 async fn is_doubled(cluster: &Cluster, guest: &mut Traveller, patience: Duration) -> bool {
     let begun = Instant::now();
     while cluster.witness(&guest.id).unwrap().overlaps().is_empty() {
@@ -27,10 +27,10 @@ async fn is_doubled(cluster: &Cluster, guest: &mut Traveller, patience: Duration
     true
 }
 
-/// A guest that comes goes on unasked: before the log says that it may, and beside the one that it was
-/// when the source never hears that it came.
+/// With this bug, a migrated guest resumes without a request. It runs before the switch is in the log and, if the
+/// source never learns that it has arrived, concurrently with the source.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_guest_that_goes_on_unasked_is_noticed() {
+async fn guest_that_resumes_before_the_switch_is_detected() {
     if !possible("a guest that goes on unasked") {
         return;
     }
@@ -62,9 +62,9 @@ async fn a_guest_that_goes_on_unasked_is_noticed() {
     println!("{:#?}", guest.complaints(&cluster));
 }
 
-/// A call that a lost owner made arrives when the guest runs elsewhere, and nobody looks at its fence or lease.
+/// A call from a lost node arrives after the guest has failed over, and the bug skips the checks of fence and lease.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_late_call_that_nobody_refuses_is_noticed() {
+async fn unfenced_late_call_is_detected() {
     if !possible("a late call that nobody refuses") {
         return;
     }
@@ -75,8 +75,7 @@ async fn a_late_call_that_nobody_refuses_is_noticed() {
     println!("{:#?}", late.guest.complaints(&cluster));
 }
 
-/// The same, and nothing is broken: the late call gets as far as a QEMU that stands still, is asked for its
-/// lease, and is refused.
+/// The same without the bug: the late call creates a paused QEMU, and is then refused at the check of its lease.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_late_call_is_refused() {
     if !possible("a late call that is refused") {
@@ -97,18 +96,18 @@ async fn a_late_call_is_refused() {
     assert_eq!(witness.overlaps(), []);
 }
 
-/// A call that was made before its guest ran elsewhere, and is carried out after.
+/// A start that was requested before its guest failed over, and runs afterwards.
 struct PacketDelay {
     guest: Traveller,
-    /// The number of the host that it was made on.
+    /// The number of the host on which it was requested.
     home: usize,
-    /// When it went on.
+    /// When it was unblocked, microseconds since 1970.
     went_on_us: u64,
 }
 
-/// Has a driver start a guest that runs elsewhere by then. The call hangs in libvirt from before its QEMU is
-/// made, which a guard would end, until after its host holds a lease again, so that no guard ends anything. The
-/// driver goes on with it whoever made it is gone.
+/// Makes a driver start a guest that has failed over by then. The call blocks in libvirt before its QEMU exists, which
+/// a guard would kill. It continues only when the host has a lease again, so that no guard interferes. The driver
+/// completes the call even though its caller is gone.
 async fn call_late(cluster: &Cluster) -> PacketDelay {
     const NAME: &str = "web";
     let client = cluster.client().unwrap();

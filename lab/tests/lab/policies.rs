@@ -1,4 +1,4 @@
-//! What migration policies say comes about with real guests.
+//! Migration policies take effect on real guests.
 
 use std::time::{Duration, Instant};
 
@@ -10,15 +10,14 @@ use crate::{
     traveller::{ATTEMPTS, PATIENCE, Traveller, migrate, operation_of, possible, real_cluster},
 };
 
-/// A guest that writes over 12 MiB as fast as it can: what it has written in the two seconds that copying
-/// them takes must be copied again.
+/// A guest that rewrites 12 MiB as fast as it can. Copying them takes two seconds, and by then they are dirty again.
 const BUSY: &str = "g.dirty=12 g.rush=1";
 
 fn set(cluster: &Cluster, words: &[&str]) {
     cluster.novacron(0, &[&["migration-policy", "set"], words].concat()).unwrap();
 }
 
-/// Waits until a guest has answered what its agent was asked.
+/// Sends a command to a guest's agent, retrying until it responds.
 async fn tell_agent(cluster: &Cluster, node: usize, vm: &str, command: &str) {
     let (begun, command) = (Instant::now(), format!(r#"{{"execute":"{command}"}}"#));
     while let Err(why) = cluster.virsh(node, &["qemu-agent-command", vm, &command]) {
@@ -28,7 +27,7 @@ async fn tell_agent(cluster: &Cluster, node: usize, vm: &str, command: &str) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_policy_says_what_becomes_of_a_guest_that_is_too_busy() {
+async fn policy_decides_the_outcome_of_a_stalled_migration() {
     if !possible("policies for real guests") {
         return;
     }
@@ -42,14 +41,14 @@ async fn a_policy_says_what_becomes_of_a_guest_that_is_too_busy() {
     panic!("QEMU damaged {ATTEMPTS} guests");
 }
 
-/// Has a guest moved by one policy after the other; false when QEMU damaged it on its way.
+/// Migrates a guest under one policy after another. Returns false if QEMU corrupted it.
 async fn follows_its_policy(cluster: &Cluster, client: &Client, vm: &str) -> bool {
     let mut guest = Traveller::create(client, vm, BUSY, vec![]).await;
     let slow = ["-l", "pace=slow", "--bandwidth", "6", "--rounds", "3", "--never-slow-down"];
     set(cluster, &[&["patient"], &slow[2..], &["-p", "default"]].concat());
     cluster.novacron(0, &["vm", "update", vm, "--label", "pace=slow"]).unwrap();
     let cases = [
-        // One for labels comes before one for a project.
+        // A policy for labels takes precedence over one for a project.
         ("gives-up", "0", "rolled_back", "the guest writes memory faster than it can be copied"),
         ("insists", "20000", "done", ""),
     ];
@@ -80,7 +79,7 @@ async fn follows_its_policy(cluster: &Cluster, client: &Client, vm: &str) -> boo
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_guest_whose_agent_is_silent_is_taken_back() {
+async fn guest_whose_agent_does_not_respond_migrates_back() {
     if !possible("a silent guest") {
         return;
     }
@@ -95,7 +94,7 @@ async fn a_guest_whose_agent_is_silent_is_taken_back() {
     panic!("none of {ATTEMPTS} guests was taken back");
 }
 
-/// Has a guest taken back; false when QEMU damaged it on its way, or it was there too soon.
+/// Makes a guest migrate back. Returns false if QEMU corrupted it, or it arrived before its agent was muted.
 async fn is_taken_back(cluster: &Cluster, client: &Client, name: &str) -> bool {
     let disks = vec![v1::Disk { size_mib: 16 }];
     let mut guest = Traveller::create(client, name, "g.agent=1", disks).await;
@@ -108,7 +107,7 @@ async fn is_taken_back(cluster: &Cluster, client: &Client, name: &str) -> bool {
     if !guest.arrived_whole(cluster).await {
         return false;
     }
-    // It falls silent while it is copied.
+    // Mute its agent during the copy.
     let home = guest.host(client).await;
     let asked = Instant::now();
     let operation = migrate(client, name, "", 12).await;
@@ -124,7 +123,7 @@ async fn is_taken_back(cluster: &Cluster, client: &Client, name: &str) -> bool {
         .wait(&operation, PATIENCE * 2, |_| guest.consoles.open_new(cluster, &guest.id))
         .await
         .unwrap();
-    // It may have come before it was told, and shown that it lives.
+    // The guest may have arrived and responded before its agent was muted.
     if ended.status == "done" {
         assert!(!in_time, "it was silent before it came, and was not taken back");
         println!("it was told too late: {}", ended.message);

@@ -1,4 +1,4 @@
-//! Disks in a pool: real guests move without them and start elsewhere with them, whatever becomes of a host.
+//! Disks in a pool: real guests migrate without copying them, and fail over with them.
 
 use std::time::Instant;
 
@@ -11,7 +11,7 @@ use crate::{
     traveller::{ATTEMPTS, PATIENCE, Traveller, migrate, possible, real_cluster},
 };
 
-/// How often the guest was booted with its disk, as it says on the host where it is.
+/// Returns the boot count on the guest's disk, from its console on its current host.
 fn boots(cluster: &Cluster, vm: &v1::Vm) -> Option<u32> {
     let said = std::fs::read_to_string(cluster.console_file(&vm.host, &vm.id)).ok()?;
     said.lines()
@@ -68,7 +68,7 @@ async fn disks_in_a_pool_outlive_their_host() {
         await_boots(&cluster, &client, "db", 1).await;
         assert_eq!(disks(&cluster, &guest.id), ["disk-0.qcow2"]);
 
-        // It moves, and its disk stays.
+        // A live migration leaves the disk in place.
         assert!(guest.goes_on(&cluster, 5).await);
         let operation = migrate(&client, "db", "", 0).await;
         let ended = client.wait(&operation, PATIENCE, |_| ()).await.unwrap();
@@ -81,7 +81,7 @@ async fn disks_in_a_pool_outlive_their_host() {
     assert_eq!(guest.complaints(&cluster), [""; 0]);
     assert_eq!(guest.consoles.moves(), Ok(1));
 
-    // Stopped, it moves too.
+    // A stopped VM migrates too.
     cluster.novacron(0, &["vm", "stop", "db", "--force"]).unwrap();
     let operation = migrate(&client, "db", "", 0).await;
     let ended = client.wait(&operation, PATIENCE, |_| ()).await.unwrap();
@@ -103,7 +103,7 @@ async fn disks_in_a_pool_outlive_their_host() {
     );
     assert_eq!(cluster.witness(&guest.id).unwrap().overlaps(), []);
 
-    // The host comes back and removes what is left there, and not the disk.
+    // The host returns and removes the old instance, but not the disk.
     cluster.boot_host(victim).unwrap();
     await_hosts(&client, "ready", |host| host.status == "ready").await;
     let begun = Instant::now();
@@ -117,7 +117,7 @@ async fn disks_in_a_pool_outlive_their_host() {
     cluster.novacron(0, &["vm", "delete", "db"]).unwrap();
     assert!(!cluster.pool().join("vms").join(&guest.id).exists(), "its disks are left");
 
-    // The disk that an image brings is copied into the pool.
+    // An image's disk is copied into the pool.
     let disk = harness::guest().disk.to_str().unwrap();
     cluster.novacron(0, &["image", "create", "disk", "--raw", disk]).unwrap();
     let wanted = v1::VmSpec { pool: "shared".to_owned(), root_disk_mib: 100, ..spec("disk") };

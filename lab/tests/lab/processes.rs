@@ -1,4 +1,4 @@
-//! Nodes as processes: killed at any moment, wiped, joined anew.
+//! Node processes are killed at any moment, wiped, and join again.
 
 use std::{
     io::{BufRead, BufReader},
@@ -28,7 +28,7 @@ async fn any_process_may_be_killed_and_wiped() {
     simulated_image(&client).await;
     cluster.await_voters(3).await.unwrap();
 
-    // Each process in turn, the leader among them; the others go on, and it catches up.
+    // Kill each node in turn, including the leader. The others continue, and it catches up.
     for node in 0..3 {
         cluster.kill(node).unwrap();
         let name = format!("while-{node}-is-away");
@@ -40,7 +40,7 @@ async fn any_process_may_be_killed_and_wiped() {
         get(&cluster.patient_client_of(node).unwrap(), &name).await.unwrap();
     }
 
-    // A node whose disk is lost is removed and joins as a new one. Its old self would be told.
+    // A node that has lost its disk is removed and joins with a new id. Under its old id, the loss would be detected.
     let lost = 2;
     let before = status(&client).await.unwrap();
     let old = before.nodes.iter().find(|node| node.name == "n3").unwrap().id;
@@ -50,7 +50,7 @@ async fn any_process_may_be_killed_and_wiped() {
     for vm in ["while-0-is-away", "while-1-is-away", "while-2-is-away"] {
         let row = get(&client, vm).await.unwrap();
         if row.host == "h3" {
-            // The host is gone for good: its VM goes once a person has seen that it is off.
+            // The host is lost for good: its VM is deleted once an admin confirms that it is off.
             cluster.novacron(0, &["vm", "delete", vm, "--async"]).unwrap();
         }
     }
@@ -92,7 +92,7 @@ async fn await_host_lost(client: &Client, cluster: &mut novacron_lab::Cluster) {
     }
 }
 
-/// Where the lab of a process lies.
+/// Returns the directory of a process's lab.
 fn lab_of(pid: u32) -> PathBuf {
     let labs = std::fs::read_dir("/tmp").unwrap().flatten().map(|entry| entry.path());
     let owner = |lab: &Path| std::fs::read_to_string(lab.join("lab.pid")).unwrap_or_default();
@@ -107,7 +107,7 @@ fn processes_with(path: &Path) -> usize {
     arguments.filter(|all| String::from_utf8_lossy(all).contains(path)).count()
 }
 
-/// Of a run that is killed nothing stays: no process, no mount, no file.
+/// A killed run leaves no process, mount or file.
 #[test]
 fn a_killed_run_leaves_nothing_behind() {
     if !possible("the end of a killed run") {

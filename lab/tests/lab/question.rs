@@ -1,4 +1,4 @@
-//! Why a guest stands still, asked of those who can tell.
+//! Diagnoses why a guest has stopped ticking.
 
 use std::time::{Duration, Instant};
 
@@ -11,17 +11,16 @@ use crate::{
     traveller::{Traveller, possible},
 };
 
-/// How long a kernel may take to answer.
+/// How long a kernel may take to respond.
 const PATIENCE: Duration = Duration::from_secs(30);
 
 impl Traveller {
-    /// What shows that it was QEMU that damaged this guest, which stands still: its kernel says so, or nothing is
-    /// left that any other could have done. Those who could are asked one after the other: it has been in another
-    /// QEMU, one executes it, nobody else ever did at the same time, its disks owe it nothing, and its kernel
-    /// answers while its processes wait for what does not come.
+    /// Returns the evidence that QEMU corrupted this stalled guest: a message from its kernel, or the exclusion of all
+    /// other causes. For that, the guest must have been in another QEMU, be in exactly one now, never have run twice,
+    /// and have no pending disk I/O. And its kernel must respond while its processes hang.
     ///
     /// # Errors
-    /// With the one that may be to blame instead.
+    /// If another cause is possible, with that cause.
     pub fn damage(&mut self, cluster: &Cluster) -> Result<String, String> {
         if let Some(said) = self.consoles.crash() {
             return Ok(said);
@@ -42,7 +41,7 @@ impl Traveller {
         self.kernel_answers(cluster, home)
     }
 
-    /// Waits until it has ticked in so many boots.
+    /// Waits until it has ticked in `count` boots.
     async fn await_boots(&mut self, cluster: &Cluster, count: usize) {
         let begun = Instant::now();
         while self.consoles.boots() < count {
@@ -52,10 +51,10 @@ impl Traveller {
         }
     }
 
-    /// Interrupts its processor in a way that a kernel does not ignore, and waits for what it says to that.
+    /// Injects an NMI, and waits for the kernel's message about it.
     fn kernel_answers(&mut self, cluster: &Cluster, home: usize) -> Result<String, String> {
         const ANSWER: &str = "NMI received";
-        // It may have been asked before.
+        // The console may have messages from earlier NMIs.
         self.consoles.open_new(cluster, &self.id);
         let before = self.consoles.count(ANSWER);
         cluster
@@ -73,7 +72,7 @@ impl Traveller {
     }
 }
 
-/// What a guest's QEMU says to a command.
+/// Sends a QMP command to a guest's QEMU, and returns the result.
 fn ask_qemu(
     cluster: &Cluster,
     home: usize,
@@ -88,7 +87,7 @@ fn ask_qemu(
     if said["error"].is_null() { Ok(said["return"].take()) } else { Err(said.to_string()) }
 }
 
-/// Where a guest's QEMU has its disks.
+/// Returns the QOM paths of a guest's virtio disks.
 fn disks(cluster: &Cluster, home: usize, vm: &str) -> Result<Vec<String>, String> {
     let devices = ask_qemu(cluster, home, vm, "x-query-virtio", json!({}))?;
     let devices = devices.as_array().into_iter().flatten();
@@ -96,7 +95,7 @@ fn disks(cluster: &Cluster, home: usize, vm: &str) -> Result<Vec<String>, String
     Ok(disks.filter_map(|disk| disk["path"].as_str().map(str::to_owned)).collect())
 }
 
-/// Whether QEMU has answered all that a guest has asked its disks for.
+/// Checks that QEMU has completed all of a guest's disk requests.
 fn owes_nothing(cluster: &Cluster, home: usize, vm: &str) -> Result<(), String> {
     for path in disks(cluster, home, vm)? {
         let queue = json!({"path": path, "queue": 0});
@@ -108,9 +107,9 @@ fn owes_nothing(cluster: &Cluster, home: usize, vm: &str) -> Result<(), String> 
     Ok(())
 }
 
-/// Guests that stand still for reasons of which only one is QEMU's.
+/// Guests stall for several reasons, of which only one is blamed on QEMU.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_guest_that_stands_still_is_asked_why() {
+async fn cause_of_a_stalled_guest_is_diagnosed() {
     if !possible("why a guest stands still") {
         return;
     }
@@ -131,7 +130,7 @@ async fn a_guest_that_stands_still_is_asked_why() {
     }
     let id = awake.id.clone();
 
-    // What it wrote with its first tick is on its disk by now, and it asks for nothing more.
+    // By then the write of its first tick has completed, and no I/O is pending.
     tokio::time::sleep(Duration::from_secs(2)).await;
     let said = asleep.damage(&cluster).unwrap();
     assert!(said.contains("its kernel answers"), "{said}");
@@ -142,7 +141,7 @@ async fn a_guest_that_stands_still_is_asked_why() {
     cluster.novacron(0, &["vm", "resume", "awake"]).unwrap();
     assert!(awake.goes_on(&cluster, 1).await);
 
-    // A byte a second.
+    // Throttle the disk to one byte a second.
     let (mut limits, ledger) = (serde_json::Map::new(), disks(&cluster, 0, &id).unwrap().remove(0));
     for limit in ["bps", "bps_rd", "bps_wr", "iops", "iops_rd", "iops_wr"] {
         limits.insert(limit.to_owned(), u8::from(limit == "bps").into());

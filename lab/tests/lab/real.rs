@@ -16,7 +16,7 @@ use crate::harness::{
 
 const PATIENCE: Duration = Duration::from_secs(120);
 
-/// Waits until a guest's own output has a text; the answer is how long it took.
+/// Waits until a guest's console has a text `count` times. Returns how long that took.
 async fn await_console(client: &Client, name: &str, text: &str, count: usize) -> Duration {
     let begun = Instant::now();
     loop {
@@ -29,7 +29,7 @@ async fn await_console(client: &Client, name: &str, text: &str, count: usize) ->
     }
 }
 
-/// Waits until a VM tells a problem with this word.
+/// Waits until a VM's message contains this word.
 async fn await_message(client: &Client, name: &str, word: &str) {
     let begun = Instant::now();
     loop {
@@ -59,7 +59,7 @@ async fn action(client: &Client, vm: &str) -> v1::VmActionRequest {
     v1::VmActionRequest { mutation, project: String::new(), vm: vm.to_owned() }
 }
 
-/// The whole life of a real guest, and every way in which it or its keepers may die.
+/// The whole lifecycle of a real guest, with kills of the guest, its QEMU, its driver and its node.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_real_guest_lives_and_dies() {
     if let Err(why) = is_possible() {
@@ -72,10 +72,10 @@ async fn a_real_guest_lives_and_dies() {
     let client = cluster.client().unwrap();
     guest.import(&cluster, "tiny").unwrap();
 
-    // It boots through the API, and says so itself, with its own id.
+    // It is created through the API, boots, and prints its own id.
     let begun = Instant::now();
     let spec_of = |cmdline: &str| v1::VmSpec { cmdline: cmdline.to_owned(), ..spec("tiny") };
-    // What looks like markup is none.
+    // Text that looks like XML must be escaped.
     const NOTE: &str = "g.note=</cmdline>&amp;'";
     let cmdline = format!("g.tick=1 g.noshell=1 {NOTE}");
     let outcome = create(&client, "web", spec_of(&cmdline)).await.unwrap();
@@ -92,7 +92,7 @@ async fn a_real_guest_lives_and_dies() {
     let pid = cluster.guests(home);
     assert_eq!(pid.len(), 1);
 
-    // Node and driver are killed: the guest does not notice, and is taken up again as it is.
+    // Kill node and driver: the guest keeps running, and the restarted node takes it over.
     cluster.kill(home).unwrap();
     cluster.kill_driver(home).unwrap();
     assert_eq!(cluster.guests(home), pid);
@@ -105,7 +105,7 @@ async fn a_real_guest_lives_and_dies() {
     let said = console(&client, "web").await;
     assert_eq!(said.matches("GUEST-UP").count(), 1, "{said}");
 
-    // Pause: the guest stands still.
+    // A paused guest prints nothing.
     act!(&client, pause_vm, action(&client, "web").await);
     let before = console(&client, "web").await;
     tokio::time::sleep(Duration::from_secs(3)).await;
@@ -113,7 +113,7 @@ async fn a_real_guest_lives_and_dies() {
     act!(&client, resume_vm, action(&client, "web").await);
     await_console(&client, "web", "tick ", before.matches("tick ").count() + 1).await;
 
-    // A reset leaves its process; a reboot asks the guest, which answers, and starts it again.
+    // A reset keeps the QEMU process. A reboot shuts the guest down and starts a new one.
     let reboot = async |force| v1::RebootVmRequest {
         mutation: client.mutation().await.unwrap(),
         vm: "web".to_owned(),
@@ -139,7 +139,7 @@ async fn a_real_guest_lives_and_dies() {
     act!(&client, start_vm, action(&client, "web").await);
     await_console(&client, "web", "GUEST-UP", 4).await;
 
-    // Its hypervisor process is killed: a crash, after which its policy starts it again.
+    // Killing QEMU counts as a crash, after which the run policy restarts the guest.
     let pid = cluster.guests(home)[0];
     let pid = rustix::process::Pid::from_raw(pid).unwrap();
     rustix::process::kill_process(pid, rustix::process::Signal::KILL).unwrap();
@@ -148,8 +148,7 @@ async fn a_real_guest_lives_and_dies() {
     println!("QEMU killed -> guest up again {:.1?}", crashed.elapsed());
     assert_eq!(get(&client, "web").await.unwrap().restarts, 1);
 
-    // A guest that panics is started again; one whose policy is manual is not, and one that powers
-    // itself off rests.
+    // A guest that panics is restarted, unless its policy is `manual`. One that powers itself off stays off.
     let panic = |policy: &str| v1::VmSpec {
         run_policy: policy.to_owned(),
         ..spec_of("g.crash=2 g.noshell=1")
@@ -162,13 +161,13 @@ async fn a_real_guest_lives_and_dies() {
     await_phase(&client, "leaves", "stopped", PATIENCE).await;
     assert_eq!(console(&client, "panics-once").await.matches("GUEST-UP").count(), 1);
 
-    // A start that fails says why, in libvirt's words, and is no guest that ended.
+    // A failed start reports libvirt's error, and does not count as a guest that has ended.
     let nics = vec![v1::Nic { network: "bridge:nowhere".to_owned() }];
     let unplugged = v1::VmSpec { nics, run_policy: "manual".to_owned(), ..spec_of("") };
     create(&client, "unplugged", unplugged).await.unwrap();
     await_message(&client, "unplugged", "nowhere").await;
 
-    // Deleted is gone: no process, no definition, no files.
+    // Deleting leaves no process, definition or file.
     for name in ["web", "panics", "panics-once", "leaves", "unplugged"] {
         let delete = v1::DeleteVmRequest {
             mutation: client.mutation().await.unwrap(),
@@ -183,8 +182,8 @@ async fn a_real_guest_lives_and_dies() {
     }
 }
 
-/// A guest that boots from its disk, with a seed, a second disk and two networks; a domain that is
-/// not ours; and a person who types.
+/// A guest that boots from its disk, with a seed, a second disk and two networks. Also a foreign domain, and input at
+/// the console.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_guest_has_disks_networks_and_a_seed() {
     if let Err(why) = is_possible() {
@@ -200,7 +199,7 @@ async fn a_guest_has_disks_networks_and_a_seed() {
     let bridge = ["link", "add", "lan0", "up", "type", "bridge"];
     assert!(cluster.on_host(0, "ip").args(bridge).status().unwrap().success());
 
-    // Somebody else's domain.
+    // A foreign domain.
     let theirs = std::env::temp_dir().join(format!("theirs-{}.xml", std::process::id()));
     let xml = "<domain type='qemu'><name>theirs</name><memory unit='MiB'>16</memory>\
                <os><type>hvm</type></os></domain>";
@@ -225,7 +224,7 @@ async fn a_guest_has_disks_networks_and_a_seed() {
     println!("create -> guest up from its disk {:.1?}", begun.elapsed());
     await_console(&client, "web", "guest-ip 192.168.222.", 1).await;
     let said = console(&client, "web").await;
-    // The host's DHCP server knows where it is reached.
+    // The host's DHCP server knows the guest's address.
     let begun = Instant::now();
     loop {
         let addresses = get(&client, "web").await.unwrap().addresses;
@@ -242,7 +241,7 @@ async fn a_guest_has_disks_networks_and_a_seed() {
     assert!(said.contains("blk=vda,vdb,vdc, net=eth0,eth1,lo,"), "{said}");
     let members = cluster.on_host(0, "ip").args(["-o", "link", "show", "master", "lan0"]).output();
     assert_eq!(members.unwrap().stdout.iter().filter(|byte| **byte == b'\n').count(), 1);
-    // The overlay is as large as was asked, not as large as the image.
+    // The overlay has the requested size, not that of the image.
     let size = virsh(&["domblkinfo", id.unwrap(), "vda"]);
     assert!(size.contains(&(100 << 20).to_string()), "{size}");
 
@@ -254,7 +253,7 @@ async fn a_guest_has_disks_networks_and_a_seed() {
     }
     assert_eq!(run(&["host", "foreign", "h1", "-o", "name"]).trim(), "theirs");
 
-    // What is typed reaches the guest, and its answer comes back.
+    // Console input reaches the guest, and its output comes back.
     let begun = Instant::now();
     loop {
         let typed = type_at(&cluster, "web", "echo typed-$((40 + 2))\n");
@@ -267,7 +266,7 @@ async fn a_guest_has_disks_networks_and_a_seed() {
     run(&["vm", "delete", "web"]);
     assert_eq!(virsh(&["list", "--name"]).trim(), "theirs", "not ours, and touched");
 
-    // A lab ends with everything it has started, a running guest too.
+    // Dropping a lab stops all its processes, including a running guest.
     let root = cluster.access_file().parent().unwrap().to_owned();
     assert!(processes_of(&root) > 0);
     drop(cluster);
@@ -279,7 +278,7 @@ async fn a_guest_has_disks_networks_and_a_seed() {
     assert!(!root.exists());
 }
 
-/// How many processes name a file of the lab.
+/// Counts the processes with a path of the lab in their arguments.
 fn processes_of(lab: &Path) -> usize {
     let name = lab.to_str().unwrap();
     let processes = std::fs::read_dir("/proc").unwrap().flatten();
@@ -287,7 +286,7 @@ fn processes_of(lab: &Path) -> usize {
     lines.filter(|line| String::from_utf8_lossy(line).contains(name)).count()
 }
 
-/// What `vm console` shows when this is typed.
+/// Returns the output of `vm console` for this input.
 pub fn type_at(cluster: &Cluster, vm: &str, keys: &str) -> String {
     let mut child = Command::new(programs().join("novacron"))
         .args(["vm", "console", vm])

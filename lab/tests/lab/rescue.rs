@@ -1,4 +1,4 @@
-//! A cluster that has lost its majority for good goes on with one node; one that is gone begins again
+//! A cluster that has lost its quorum for good is recovered with one node. A cluster that is lost entirely is restored
 //! from a backup.
 
 use client::{
@@ -17,7 +17,7 @@ async fn vm(client: &Client, name: &str) {
     await_phase(client, name, "running", PATIENCE).await;
 }
 
-/// What a command says that must fail.
+/// Runs a command that must fail, and returns its error.
 fn refused(cluster: &Cluster, node: usize, arguments: &[&str]) -> String {
     cluster.novacron(node, arguments).unwrap_err().to_string()
 }
@@ -35,7 +35,7 @@ async fn await_hosts(client: &Client, ready: u32) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_cluster_goes_on_with_one_node_and_begins_again_from_a_backup() {
+async fn cluster_is_recovered_with_one_node_and_restored_from_a_backup() {
     let mut cluster = cluster(Hosts::Simulated).await;
     cluster.await_voters(3).await.unwrap();
     cluster.novacron(0, &["image", "create", "none"]).unwrap();
@@ -47,7 +47,7 @@ async fn a_cluster_goes_on_with_one_node_and_begins_again_from_a_backup() {
     vm(&client, "later").await;
     let before = status(&client).await.unwrap();
 
-    // Two of three are gone. What two decide is on the disks of both, with all that came before.
+    // Lose two of three nodes. A write that two nodes commit is on both their disks, with all earlier ones.
     let survivor = 2;
     let running = refused(&cluster, survivor, &["node", "recover", "--lost", "n1", "--lost", "n2"]);
     assert!(running.contains("in use"), "{running}");
@@ -59,7 +59,7 @@ async fn a_cluster_goes_on_with_one_node_and_begins_again_from_a_backup() {
     });
     made.await.unwrap();
     cluster.kill(1).unwrap();
-    // The one that is left says so, as soon as it knows.
+    // The remaining node reports the missing quorum as soon as it knows.
     let said = refused(&cluster, survivor, &["cluster", "status"]);
     assert!(said.contains("has no quorum"), "{said}");
     cluster.kill(survivor).unwrap();
@@ -84,7 +84,7 @@ async fn a_cluster_goes_on_with_one_node_and_begins_again_from_a_backup() {
     }
     vm(&alone, "alone").await;
 
-    // Those that are left behind, a majority of the old group, are told when they come back.
+    // The lost nodes are a majority of the old group. When they return, they learn that they were removed.
     for node in 0..2 {
         cluster.run(node).unwrap();
     }
@@ -92,7 +92,7 @@ async fn a_cluster_goes_on_with_one_node_and_begins_again_from_a_backup() {
         assert_eq!(cluster.await_end(node).await.unwrap(), Some(1), "{}", cluster.log(node));
         assert!(cluster.log(node).contains("was removed"), "{}", cluster.log(node));
     }
-    // They join anew, with the hosts that they had.
+    // They join again, with their old hosts.
     let hosts = status(&alone).await.unwrap().hosts;
     for node in 0..2 {
         cluster.novacron(node, &["node", "reset", "--yes"]).unwrap();
@@ -105,7 +105,7 @@ async fn a_cluster_goes_on_with_one_node_and_begins_again_from_a_backup() {
     }
     cluster.await_voters(3).await.unwrap();
     await_hosts(&alone, 3).await;
-    // What a node that has joined since wrote down is what it was told.
+    // A node that has joined since then keeps the new membership across a restart.
     cluster.kill(0).unwrap();
     cluster.run(0).unwrap();
     cluster.await_ready(0).await.unwrap();
@@ -115,7 +115,7 @@ async fn a_cluster_goes_on_with_one_node_and_begins_again_from_a_backup() {
         await_phase(&alone, name, "running", PATIENCE).await;
     }
 
-    // Everything is gone but the backup.
+    // Only the backup is left.
     for node in 0..3 {
         cluster.kill(node).unwrap();
         cluster.wipe(node).unwrap();
@@ -142,7 +142,7 @@ async fn a_cluster_goes_on_with_one_node_and_begins_again_from_a_backup() {
     assert!(restored.revision >> 48 == (before.revision >> 48) + 1, "{restored:?}");
     get(&client, "saved").await.unwrap();
     get(&client, "later").await.unwrap_err();
-    // Its machines are new too; the old ones will not come back.
+    // The machines are new too: the old hosts will not return.
     cluster.write_access(&access).unwrap();
     for host in ["h1", "h2", "h3"] {
         cluster.novacron(0, &["host", "confirm-dead", host]).unwrap();

@@ -1,4 +1,4 @@
-//! What people see at a guest's screen: in a viewer, and as a picture.
+//! A guest's screen, in a VNC viewer and as a screenshot.
 
 use std::{
     sync::Arc,
@@ -26,7 +26,7 @@ use crate::{
 };
 
 const PATIENCE: Duration = Duration::from_secs(180);
-/// The node that is asked.
+/// The node that gets the requests.
 const NODE: usize = 0;
 
 /// Connects to a node's API as the cluster's own clients do.
@@ -45,10 +45,10 @@ async fn connect(cluster: &Cluster) -> TlsStream<TcpStream> {
     TlsConnector::from(Arc::new(config)).connect(name, tcp).await.unwrap()
 }
 
-/// A VNC viewer behind a websocket, as a browser's page is one.
+/// A VNC client over a websocket, as in a browser.
 struct Viewer {
     socket: WebSocketStream<TlsStream<TcpStream>>,
-    /// What has come and was not read yet.
+    /// Received bytes that were not read yet.
     heard: Vec<u8>,
 }
 
@@ -89,7 +89,7 @@ impl Viewer {
         usize::from(u16::from_be_bytes([bytes[0], bytes[1]]))
     }
 
-    /// Asks for the whole screen, by RFC 6143.
+    /// Fetches the whole screen (RFC 6143).
     async fn picture(mut self) -> Picture {
         assert_eq!(self.hear(12).await, b"RFB 003.008\n");
         self.say(b"RFB 003.008\n").await;
@@ -97,14 +97,14 @@ impl Viewer {
         assert!(self.hear(kinds).await.contains(&1), "it wants a password");
         self.say(&[1]).await;
         assert_eq!(self.hear(4).await, [0; 4]);
-        // Others may look on.
+        // ClientInit: share the screen with other viewers.
         self.say(&[1]).await;
         let (width, height) = (self.hear_number().await, self.hear_number().await);
         let format = self.hear(16).await;
         assert_eq!(format[0], 32, "bits of a pixel");
         let name = self.hear(4).await;
         self.hear(usize::from(name[3])).await;
-        // Pixels as they are, and all of them.
+        // Request the raw encoding and a full update.
         self.say(&[2, 0, 0, 1, 0, 0, 0, 0]).await;
         let [w, h] = [width, height].map(|size| u16::try_from(size).unwrap().to_be_bytes());
         self.say(&[3, 0, 0, 0, 0, 0, w[0], w[1], h[0], h[1]]).await;
@@ -127,7 +127,7 @@ impl Viewer {
     }
 }
 
-/// A picture of a VM's screen, as the API gives it.
+/// Takes a screenshot of a VM through the API.
 pub async fn picture(client: &Client, vm: &str) -> Picture {
     let request = v1::GetPictureRequest { vm: vm.to_owned(), ..Default::default() };
     let taken = client
@@ -136,13 +136,13 @@ pub async fn picture(client: &Client, vm: &str) -> Picture {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_screen_shows_the_login_where_the_guest_has_come() {
+async fn screen_shows_the_login_before_and_after_a_migration() {
     if !possible("a guest's screen") {
         return;
     }
     let cluster = cluster_of(2, Hosts::Real).await;
     let client = cluster.patient_client_of(NODE).unwrap();
-    // Only one that begins in real mode finds the graphics card in text mode.
+    // Only a kernel that starts in real mode finds the graphics card in text mode.
     let kernel = guest().kernel.with_file_name("vmlinuz");
     Guest { kernel, ..guest().clone() }.import(&cluster, "tiny").unwrap();
     let cmdline = "g.noshell=1 g.tick=0".to_owned();

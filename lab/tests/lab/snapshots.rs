@@ -1,4 +1,4 @@
-//! A VM that was broken from inside is brought back by what docs/storage.md has people type.
+//! The commands in docs/storage.md restore a VM that was broken from inside.
 
 use std::time::{Duration, Instant};
 
@@ -25,7 +25,7 @@ fn typed(section: &str) -> Vec<Vec<&'static str>> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_vm_that_was_broken_from_inside_is_brought_back() {
+async fn rollback_restores_a_vm_that_was_broken_from_inside() {
     if !possible("a VM that is broken from inside") {
         return;
     }

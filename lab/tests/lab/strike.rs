@@ -1,4 +1,4 @@
-//! What dies, is cut or is struck while a guest moves, and where.
+//! The faults of a live migration, and the moments at which they are injected.
 
 use std::{fmt, time::Duration};
 
@@ -24,11 +24,11 @@ pub enum Fault {
     TargetGuest,
     Link,
     Cancel,
-    /// A message between the hosts' libvirt daemons; it is its own moment.
+    /// A fault in a message between the hosts' libvirt daemons. The message determines the moment.
     Message(Strike),
 }
 
-/// What can strike at any moment.
+/// The faults that can be injected at any moment.
 const FAULTS: [Fault; 11] = [
     Fault::SourceNode,
     Fault::TargetNode,
@@ -43,19 +43,19 @@ const FAULTS: [Fault; 11] = [
     Fault::Cancel,
 ];
 
-/// When a fault strikes.
+/// When a fault is injected.
 #[derive(Clone, Copy, Debug)]
 pub enum When {
-    /// So many milliseconds after a step has begun.
+    /// This many milliseconds after a step has begun.
     Step(&'static str, u64),
-    /// While the target says that the guest has come, and the source has not heard it yet: the switch is
-    /// about to be made. The word is held up for a while.
+    /// Just before the switch: the target has reported the guest's arrival, but the proxy delays that reply to the
+    /// source.
     Switch,
-    /// As the message comes by that is struck.
+    /// When the targeted message passes.
     Message,
 }
 
-/// In the copy also somewhat later.
+/// The start of each step, the switch, and two later moments in the copy.
 const MOMENTS: [When; 7] = [
     When::Step("prepare", 0),
     When::Step("copy", 0),
@@ -66,7 +66,7 @@ const MOMENTS: [When; 7] = [
     When::Step("retire", 0),
 ];
 
-/// Shorter than what the daemons take for a broken connection.
+/// Shorter than the daemons' keepalive timeout.
 const HOLD: Blow = Blow::Hold(Duration::from_secs(4));
 
 /// One fault at one moment.
@@ -91,7 +91,7 @@ impl Case {
         timed.chain(struck).collect()
     }
 
-    /// What is done to a message, if one is struck.
+    /// Returns the fault for the proxy, if this case needs one.
     pub fn message(self) -> Option<Strike> {
         let message = Message { procedure: Procedure::Finish, side: Side::Reply };
         match (self.fault, self.when) {
@@ -101,7 +101,7 @@ impl Case {
         }
     }
 
-    /// For how long it lasts: libvirt takes some seconds to notice a link that carries nothing.
+    /// Returns how long the fault lasts. libvirt takes some seconds to notice a dead link.
     pub fn lasts(self) -> Duration {
         let held = self.message().is_some_and(|strike| strike.blow != Blow::Drop);
         Duration::from_secs(if held || self.fault == Fault::Link { 12 } else { 1 })
@@ -137,7 +137,7 @@ impl fmt::Display for Fault {
     }
 }
 
-/// The nodes that a migration is about.
+/// The nodes involved in a migration.
 #[derive(Clone, Copy, Debug)]
 pub struct At {
     pub source: usize,
@@ -145,16 +145,16 @@ pub struct At {
     pub leader: usize,
 }
 
-/// What a strike came to.
+/// The result of an injection.
 pub struct Struck {
-    /// Whether there was something to be struck.
+    /// Whether the fault had a target.
     pub hit: bool,
-    /// A node that must be started again.
+    /// A node that must be restarted.
     pub node: Option<usize>,
 }
 
 impl Fault {
-    /// Strikes a VM's migration.
+    /// Injects the fault into a VM's migration.
     pub async fn strike(
         self,
         cluster: &mut Cluster,
@@ -175,12 +175,12 @@ impl Fault {
             Fault::TargetDriver => cluster.kill_driver(target).is_ok(),
             Fault::SourceLibvirtd => cluster.kill_libvirtd(source).is_ok(),
             Fault::TargetLibvirtd => cluster.kill_libvirtd(target).is_ok(),
-            // There may be none there at the moment.
+            // The host may have no QEMU for it at the moment.
             Fault::SourceGuest => cluster.kill_guest(source, vm).is_ok_and(|count| count > 0),
             Fault::TargetGuest => cluster.kill_guest(target, vm).is_ok_and(|count| count > 0),
             Fault::Link => cluster.cut(&[(source, target), (target, source)]).is_ok(),
             Fault::Cancel => cancel(client, operation).await.is_ok(),
-            // Somebody stands between the hosts and has done it.
+            // The proxy has injected it already.
             Fault::Message(_) => true,
         };
         Struck { hit, node: None }

@@ -1,40 +1,38 @@
-//! What a number of trials came to: which fault hit which step, and how the migrations ended.
+//! Statistics of the migration trials: which fault hit which step, and how the migrations ended.
 
 use std::{collections::BTreeMap, fmt};
 
 use crate::strike::Fault;
 
-/// Where a fault can have hit, in the order of a migration.
+/// The steps that a fault can hit, in the order of a migration.
 const PLACES: [&str; 8] =
     ["reserve", "prepare", "copy", "switch", "validate", "retire", "after", "missed"];
 
-/// What may never happen.
+/// The failures that must never happen.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Loss {
-    /// The guest is not there any more.
+    /// The guest is lost.
     Lost,
-    /// There were two of it at one time.
+    /// The guest ran twice at one time.
     Doubled,
     /// The migration does not end.
     Stuck,
-    /// The guest's kernel found its memory damaged, or lives while its processes wait for ever. QEMU without KVM now
-    /// and then misses what a guest writes while it is copied, under plain `virsh migrate` too: it is told, and no
-    /// verdict. See [`crate::traveller::Traveller::damage`].
+    /// The guest's kernel found its memory corrupt, or runs while its processes hang. Without KVM, QEMU sometimes
+    /// misses a guest's writes during the copy, even under plain `virsh migrate`. So this is reported, but fails the
+    /// test only if it is frequent. See [`crate::traveller::Traveller::damage`].
     Damaged,
 }
 
-/// The counts.
 #[derive(Default)]
 pub struct Tally {
     hits: BTreeMap<(String, &'static str), usize>,
-    /// By status.
+    /// The number of migrations by final status.
     ended: BTreeMap<String, usize>,
     losses: Vec<(Loss, String)>,
 }
 
 impl Tally {
-    /// A fault was struck while the migration was at a step; none when it had ended. A strike that found
-    /// nothing to strike has missed.
+    /// Records a fault at a step; `None` if the migration had ended. A fault without a target counts as missed.
     pub fn note_hit(&mut self, fault: Fault, step: Option<&str>, hit: bool) {
         let step = step.and_then(|step| PLACES.into_iter().find(|place| *place == step));
         let place = if hit { step.unwrap_or("after") } else { "missed" };
@@ -49,8 +47,8 @@ impl Tally {
         self.losses.push((loss, what));
     }
 
-    /// What is ours, and all there is where QEMU is blamed for more than it does: a switch to what was not yet whole
-    /// looks the same.
+    /// Returns the failures that are NovaCron's fault. Corrupt guests count too if there are more than QEMU explains,
+    /// since a switch to an incomplete copy looks the same.
     pub fn failures(&self) -> Vec<&(Loss, String)> {
         let trials: usize = self.hits.values().sum();
         let blamed = self.losses.iter().filter(|(loss, _)| *loss == Loss::Damaged).count();

@@ -1,5 +1,5 @@
-//! A VM is made and moves: a collector, told by three nodes that know nothing of each other's spans, can put both
-//! stories together.
+//! A VM is created and migrated. Three nodes export their spans independently, and a collector can assemble one trace
+//! for each operation.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -24,14 +24,14 @@ use crate::harness::{await_phase, get, options, simulated_image, start};
 
 const PATIENCE: Duration = Duration::from_secs(60);
 
-/// A span and the node that told it.
+/// A span and the node that exported it.
 #[derive(Clone)]
 struct Told {
     node: String,
     span: Span,
 }
 
-/// Takes spans.
+/// An OTLP collector that stores spans.
 #[derive(Clone, Default)]
 struct Collector(Arc<Mutex<Vec<Told>>>);
 
@@ -60,8 +60,8 @@ impl TraceService for Collector {
 }
 
 impl Collector {
-    /// The trace, once these spans are there, each below its own, and of more than one node; what there
-    /// is of it when they do not come. It waits a moment for others in any case.
+    /// Waits until a trace has the expected spans with their parents, from more than one node, and for at least 3 s.
+    /// Returns its spans, even after a timeout.
     async fn trace(&self, id: &str, expected: &[(&str, &str)]) -> Vec<Told> {
         let begun = Instant::now();
         loop {
@@ -83,7 +83,7 @@ fn hex(bytes: &[u8]) -> String {
     bytes.iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
-/// A trace for people: what is below what, on which node, from when on, and for how long.
+/// Formats a trace as a tree, with each span's node, start and duration.
 fn tree(spans: &[Told]) -> String {
     let begun = spans.iter().map(|told| told.span.start_time_unix_nano).min().unwrap_or(0);
     let ids: BTreeSet<&[u8]> = spans.iter().map(|told| &told.span.span_id[..]).collect();
@@ -118,7 +118,7 @@ fn write(
     }
 }
 
-/// The name of what a span is below.
+/// Returns the name of a span's parent.
 fn above<'a>(spans: &'a [Told], name: &str) -> Option<&'a str> {
     let span = &spans.iter().find(|told| told.span.name == name)?.span;
     let parent = spans.iter().find(|told| told.span.span_id == span.parent_span_id)?;
@@ -129,7 +129,7 @@ fn nodes(spans: &[Told]) -> BTreeSet<&str> {
     spans.iter().map(|told| told.node.as_str()).collect()
 }
 
-/// Which names are below which, and which nodes have told.
+/// Checks the spans' parents, that several nodes exported spans, and that no span failed.
 fn check(spans: &[Told], expected: &[(&str, &str)]) {
     println!("{}", tree(spans));
     for (name, parent) in expected {
@@ -142,7 +142,7 @@ fn check(spans: &[Told], expected: &[(&str, &str)]) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_vm_is_made_and_moves_in_one_trace_each() {
+async fn creation_and_migration_each_give_one_trace() {
     if let Err(why) = novacron_lab::bridges_are_possible() {
         panic!("{why}");
     }
@@ -160,7 +160,7 @@ async fn a_vm_is_made_and_moves_in_one_trace_each() {
     let client = cluster.client().unwrap();
     simulated_image(&client).await;
     let leader = cluster.leader().await.unwrap().unwrap();
-    // Where it is made is not where it is decided.
+    // Create the VM on a host whose node is not the leader.
     let host = |number: usize| format!("h{}", (leader + number) % 3 + 1);
     let elsewhere = [host(0), host(2)];
     for host in &elsewhere {

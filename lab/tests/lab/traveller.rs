@@ -1,4 +1,4 @@
-//! A guest that moves between real hypervisors, and all that is known of where it ran.
+//! A guest that migrates between real hypervisors, and the evidence of where it ran.
 
 use std::time::{Duration, Instant};
 
@@ -14,7 +14,7 @@ use crate::{
 };
 
 pub const PATIENCE: Duration = Duration::from_secs(180);
-/// How long one answer is waited for, of many.
+/// The timeout for one poll.
 const ASK: Duration = Duration::from_secs(10);
 
 /// Whether the test called `what` can run here.
@@ -30,7 +30,7 @@ pub async fn real_cluster(fencing: Fencing, bug: InjectedBug) -> Cluster {
     real_cluster_of(ClusterOptions { fencing, bug, ..options(Hosts::Real) }).await
 }
 
-/// The same, in every respect as is said.
+/// Like `real_cluster`, with any options.
 pub async fn real_cluster_of(options: ClusterOptions) -> Cluster {
     let guest = guest();
     let cluster = start(options).await;
@@ -39,7 +39,7 @@ pub async fn real_cluster_of(options: ClusterOptions) -> Cluster {
     cluster
 }
 
-/// Asks for a migration; the answer is the operation. A bandwidth, MiB/s, makes it last.
+/// Requests a migration and returns its operation. A bandwidth limit, MiB/s, makes it last longer.
 pub async fn migrate(client: &Client, vm: &str, host: &str, bandwidth: u32) -> String {
     let request = v1::MigrateVmRequest {
         mutation: client.mutation().await.unwrap(),
@@ -60,11 +60,11 @@ pub async fn operation_of(client: &Client, operation: &str) -> Option<v1::Operat
     let seen = client.call(request, async |channel, request| {
         OperationsClient::new(channel).get_operation(request).await
     });
-    // Who asks again and again must not wait for one answer.
+    // A polling caller must not block on one response.
     tokio::time::timeout(ASK, seen).await.ok()?.ok()
 }
 
-/// How many guests are tried: QEMU damages some on their way, more of them the longer they are copied. See
+/// How many guests to try. QEMU corrupts some during a migration, more often the longer the copy takes. See
 /// `Loss::Damaged`.
 pub const ATTEMPTS: usize = 5;
 
@@ -76,7 +76,7 @@ pub struct Traveller {
 }
 
 impl Traveller {
-    /// A new one. `words` are what its kernel is told besides.
+    /// Creates one. `words` are appended to its kernel command line.
     pub async fn create(
         client: &Client,
         name: &str,
@@ -87,7 +87,7 @@ impl Traveller {
         Traveller::create_from(client, name, v1::VmSpec { cmdline, disks, ..spec("tiny") }).await
     }
 
-    /// A new one that is started elsewhere when its host is lost, and is plugged into the host's network.
+    /// Creates one that fails over with `rebuild`, and has a NIC on `nat`.
     pub async fn create_rebuilt(client: &Client, name: &str) -> Traveller {
         let (cmdline, failover) =
             ("g.tick=0.1 g.noshell=1 g.witness=1".to_owned(), "rebuild".to_owned());
@@ -108,14 +108,14 @@ impl Traveller {
         get(client, &self.name).await.unwrap().host[1..].parse::<usize>().unwrap() - 1
     }
 
-    /// Waits until it has gone on for a while; false when it does not, and what is known of it is told.
+    /// Waits for `count` more ticks. If they do not come, prints diagnostics and returns false.
     pub async fn goes_on(&mut self, cluster: &Cluster, count: usize) -> bool {
         let begun = Instant::now();
         self.consoles.open_new(cluster, &self.id);
         let before = self.consoles.ticks();
         while self.consoles.ticks() < before + count {
             let waited = begun.elapsed();
-            // Nothing more comes from one that has crashed.
+            // A crashed guest will not tick again.
             if waited > PATIENCE || (waited > PATIENCE / 9 && self.consoles.crash().is_some()) {
                 let said = self.consoles.crash();
                 println!("it stands still; its kernel said {said:?}; it was executed as");
@@ -128,7 +128,7 @@ impl Traveller {
         true
     }
 
-    /// The same for one that has just moved; false when QEMU damaged it on its way.
+    /// Checks that a guest ticks after a migration. Returns false if QEMU corrupted it.
     pub async fn arrived_whole(&mut self, cluster: &Cluster) -> bool {
         let goes_on = self.goes_on(cluster, 5).await;
         if goes_on && self.consoles.crash().is_none() {
@@ -138,13 +138,13 @@ impl Traveller {
             Ok(said) => println!("QEMU damaged it: {said}"),
             Err(why) => panic!("it does not go on where it came: {why}"),
         }
-        // And nobody else: two that execute one guest would damage it too.
+        // Rule out a duplicate guest, which would corrupt it too.
         assert_eq!(cluster.witness(&self.id).unwrap().overlaps(), []);
         false
     }
 
-    /// What shows that it was not one guest all the time: by its consoles, by the word of the QEMUs that
-    /// executed it, and by what it wrote to the disk that all hosts share.
+    /// Returns any evidence of a duplicate guest: from its consoles, from QEMU's records, and from its ledger on the
+    /// shared disk.
     pub fn complaints(&mut self, cluster: &Cluster) -> Vec<String> {
         let witness = cluster.witness(&self.id).unwrap();
         let overlaps = witness.overlaps();
@@ -154,7 +154,7 @@ impl Traveller {
         overlaps.chain(ledger).chain(self.consoles.moves().err()).collect()
     }
 
-    /// What shows that a migration's target executed the guest before the log said that it may.
+    /// Returns evidence that a migration's target ran the guest before the switch was in the log, if there is any.
     pub fn ran_unasked(
         &self,
         cluster: &Cluster,

@@ -1,4 +1,4 @@
-//! Whatever dies while a guest moves, one guest is left.
+//! Whichever fault hits a live migration, exactly one guest is left.
 
 use std::time::{Duration, Instant};
 
@@ -12,14 +12,14 @@ use crate::{
     traveller::{PATIENCE, Traveller, migrate, operation_of, possible, real_cluster},
 };
 
-/// Trials on one cluster with the same guests.
+/// The number of trials on one cluster with the same guests.
 const SEGMENT: usize = 40;
-/// Slow enough that a copy can be struck, MiB/s.
+/// Slow enough for a fault to hit the copy, MiB/s.
 const BANDWIDTH: u32 = 24;
-/// What the busy guest writes over and over, MiB.
+/// The busy guest keeps rewriting 16 MiB.
 const DIRTY: &str = "g.dirty=16";
 
-/// What QEMU is asked about a guest that stands still.
+/// The monitor commands for diagnosing a stalled guest.
 const EXECUTION: [&str; 4] = ["info status", "info registers", "info lapic", "info pic"];
 
 struct Trials {
@@ -28,11 +28,11 @@ struct Trials {
     tally: Tally,
 }
 
-/// What went wrong, with what is to be seen of it.
+/// A failure with its diagnostics.
 type Failed = (Loss, String);
 
 impl Trials {
-    /// One fault at one moment of one migration. The answer says how it ended.
+    /// Runs one migration with one fault. Returns a summary of how it ended.
     async fn run(&mut self, guest: &mut Traveller, case: Case) -> Result<String, Failed> {
         if !guest.goes_on(&self.cluster, 3).await {
             return Err(self.why_still(guest, "it does not tick before".to_owned()));
@@ -48,7 +48,7 @@ impl Trials {
         let (seen, came) = match case.when {
             When::Step(step, later) => {
                 let mut seen = self.await_step(guest, &operation, step).await?;
-                // A strike as the step begins is one at once: some steps are short.
+                // Without a delay, inject at once: some steps are short.
                 if later > 0 {
                     tokio::time::sleep(Duration::from_millis(later)).await;
                     seen = operation_of(&self.client, &operation).await.unwrap_or(seen);
@@ -88,7 +88,7 @@ impl Trials {
         Ok(format!("{}, moves {moves}, boots {boots}: {}", ended.status, ended.message))
     }
 
-    /// What has happened to a guest that does not go on.
+    /// Classifies a guest that has stopped ticking.
     fn why_still(&self, guest: &mut Traveller, picture: String) -> Failed {
         match guest.damage(&self.cluster) {
             Ok(said) => (Loss::Damaged, said),
@@ -96,8 +96,8 @@ impl Trials {
         }
     }
 
-    /// Waits for the end of a migration, and mends what was struck after a while: a node that was killed,
-    /// links, and whoever stands between two daemons.
+    /// Waits for a migration to end. After the fault's duration, restarts a killed node, heals the links and removes
+    /// the proxy.
     async fn await_end(
         &mut self,
         guest: &mut Traveller,
@@ -140,8 +140,8 @@ impl Trials {
         }
     }
 
-    /// Waits until a message was struck, or the migration has ended without; which of the two, and what
-    /// was seen last.
+    /// Waits until the proxy has injected its fault or the migration has ended. Returns the operation, and whether the
+    /// fault was injected.
     async fn await_message(
         &self,
         guest: &Traveller,
@@ -164,7 +164,7 @@ impl Trials {
         }
     }
 
-    /// Waits for a step; it may pass too fast to be seen. The answer is what was seen last.
+    /// Waits until a step has begun, even if it has ended again. Returns the operation.
     async fn await_step(
         &self,
         guest: &Traveller,
@@ -184,7 +184,7 @@ impl Trials {
         Err((Loss::Stuck, format!("the step {step} does not come\n{picture}")))
     }
 
-    /// Waits until the guest runs and one process is left, where the state says, and one host's files.
+    /// Waits until the guest runs, and only the VM's host has a process and files for it.
     async fn await_one_instance(&self, guest: &Traveller, operation: &str) -> Result<(), Failed> {
         let asked = Instant::now();
         loop {
@@ -208,7 +208,7 @@ impl Trials {
         }
     }
 
-    /// What is to be seen of a migration that went wrong.
+    /// Collects diagnostics for a failed migration.
     async fn picture(&self, guest: &Traveller, operation: &str) -> String {
         let mut text = format!("{:#?}\n", operation_of(&self.client, operation).await);
         text += &format!("{:#?}\n", self.cluster.witness(&guest.id));
@@ -220,7 +220,7 @@ impl Trials {
                 String::from_utf8_lossy(&[said.stdout, said.stderr].concat()).into_owned()
             };
             text += &(ask(&["list", "--all"]) + &ask(&["domjobinfo", &guest.id]));
-            // Whether its processor works, and where: twice, since one look says nothing of that.
+            // Ask twice: only a difference shows whether its CPU makes progress.
             for question in EXECUTION.repeat(2) {
                 text += &ask(&["qemu-monitor-command", &guest.id, "--hmp", question]);
             }
@@ -237,8 +237,8 @@ fn moves(guest: &mut Traveller) -> Result<usize, Failed> {
     guest.consoles.moves().map_err(|why| (Loss::Doubled, why))
 }
 
-/// Some trials on a cluster of their own, with a guest that idles and one that writes memory, by turns.
-/// What went wrong ends them; the answer is how many there were.
+/// Runs trials on a new cluster, alternating between an idle guest and one that writes memory. Stops at the first
+/// failure. Returns the number of trials.
 async fn run_segment(cases: &[Case], tally: Tally) -> (usize, Tally) {
     let cluster = real_cluster(Fencing::None, InjectedBug::Nothing).await;
     let client = cluster.client().unwrap();
@@ -282,8 +282,8 @@ async fn run_segment(cases: &[Case], tally: Tally) -> (usize, Tally) {
     (done, trials.tally)
 }
 
-/// Every fault at every moment, or some of them: `MIGRATION_FAULTS=N`, in an order from `SEED`. `MIGRATION_ONLY=Link` takes
-/// those alone that are called so.
+/// Injects faults at every moment of a migration. `MIGRATION_FAULTS=N` sets the number of cases, `SEED` their order,
+/// and `MIGRATION_ONLY=Link` selects them by name.
 #[tokio::test(flavor = "multi_thread")]
 async fn whatever_dies_one_guest_is_left() {
     if !possible("faults in migrations of real guests") {
@@ -300,7 +300,7 @@ async fn whatever_dies_one_guest_is_left() {
     let mut all: Vec<Case> = all.collect();
     let count = usize::try_from(number("MIGRATION_FAULTS", 5)).unwrap();
     let mut cases = Vec::new();
-    // Each time in another order: so each case meets both guests.
+    // Shuffle each round, so that each case meets both guests.
     while cases.len() < count && !all.is_empty() {
         fastrand::shuffle(&mut all);
         cases.extend(&all);

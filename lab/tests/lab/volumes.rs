@@ -1,5 +1,6 @@
-//! A guest counts on each of its disks, and says a number once it is flushed. Whoever dies while disks are attached, grown, kept,
-//! merged, rolled back and released: no number goes missing, and a rollback brings back what the disks had at that moment.
+//! A guest counts on each of its disks, and prints each number once it is flushed. Processes are killed while disks are
+//! attached, grown, snapshotted, merged, rolled back and detached. No number may be lost, and a rollback must restore
+//! the snapshot's data.
 
 use std::{
     collections::BTreeMap,
@@ -14,7 +15,7 @@ use crate::{
     traveller::{PATIENCE, Traveller, possible, real_cluster},
 };
 
-/// What is done to the disks of `db`, in this order, once for each fault; and how many disks the guest then has.
+/// The commands that run in this order for each fault, with the number of disks that `db` has afterwards.
 const ACTS: [(&str, usize); 9] = [
     ("vm attach db data", 2),
     ("volume resize data SIZE", 2),
@@ -29,7 +30,7 @@ const ACTS: [(&str, usize); 9] = [
 const KEEP: &str = "snapshot create db second";
 const RETURN: &str = "vm rollback db second";
 
-/// Who dies, a moment after something was asked for.
+/// The process to kill shortly after a request.
 #[derive(Clone, Copy, Debug)]
 enum Fault {
     Driver,
@@ -43,10 +44,10 @@ enum Fault {
 const FAULTS: [Fault; 5] =
     [Fault::Driver, Fault::Libvirtd, Fault::Guest, Fault::Node, Fault::Leader];
 
-/// The longest time between an answer and the fault, milliseconds.
+/// The longest delay between a response and the fault, milliseconds.
 const LATER_MS: u64 = 600;
 
-/// Numbers of each disk.
+/// The printed numbers, by disk.
 type Numbers = BTreeMap<String, Vec<u32>>;
 
 struct Trial {
@@ -56,7 +57,7 @@ struct Trial {
 }
 
 impl Trial {
-    /// What the guest said, in its order.
+    /// Returns the numbers that the guest has printed, in order.
     fn numbers(&mut self) -> Numbers {
         self.guest.consoles.open_new(&self.cluster, &self.guest.id);
         let mut numbers = Numbers::new();
@@ -67,7 +68,7 @@ impl Trial {
         numbers
     }
 
-    /// Waits until the guest has counted on with so many disks; the answer is what it has said by then.
+    /// Waits until the guest has written more numbers to `disks` disks. Returns all numbers so far.
     async fn counts_on(&mut self, disks: usize) -> Numbers {
         let (begun, before) = (Instant::now(), self.numbers());
         loop {
@@ -84,13 +85,13 @@ impl Trial {
         }
     }
 
-    /// Asks for something, has somebody die, and sees that it is done in the end.
+    /// Runs a command, injects a fault, and checks that the command completes in the end.
     async fn strike(&mut self, act: &str, fault: Fault) {
         let words: Vec<&str> = act.split(' ').collect();
         let answer = self.cluster.novacron(0, &[&*words, &["--async"]].concat()).unwrap();
         tokio::time::sleep(Duration::from_millis(fastrand::u64(0..LATER_MS))).await;
         let host = self.guest.host(&self.client).await;
-        // Those that start again by themselves may not have come back since the last time.
+        // A process that restarts by itself may still be down from the last fault.
         let node = match fault {
             Fault::Driver => self.cluster.kill_driver(host).ok().and(None),
             Fault::Libvirtd => self.cluster.kill_libvirtd(host).ok().and(None),
@@ -103,7 +104,7 @@ impl Trial {
             self.cluster.run(node).unwrap();
             self.cluster.await_ready(node).await.unwrap();
         }
-        // What is done in the entry that asks for it has no operation.
+        // A change that completes in its own log entry has no operation.
         let operation = answer.trim();
         if !operation.is_empty() {
             let ended = self.client.wait(operation, PATIENCE, |_| ()).await.unwrap();
@@ -115,13 +116,13 @@ impl Trial {
                 self.cluster.novacron(0, &words).unwrap();
             }
         }
-        // One that was killed a few times would wait before it starts again.
+        // Skip the restart backoff of a guest that was killed several times.
         self.cluster.novacron(0, &["vm", "start", "db"]).unwrap();
         await_phase(&self.client, "db", "running", PATIENCE).await;
     }
 }
 
-/// To which numbers each disk went back.
+/// Returns the numbers at which each disk's count jumped back.
 fn returns(numbers: &Numbers) -> Numbers {
     let back = |all: &[u32]| -> Vec<u32> {
         let pairs = all.windows(2).filter(|pair| pair[1] <= pair[0]);
@@ -132,7 +133,7 @@ fn returns(numbers: &Numbers) -> Numbers {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn disks_keep_what_was_flushed_whoever_dies() {
+async fn flushed_writes_survive_every_kill() {
     if !possible("disks under faults") {
         return;
     }
@@ -208,7 +209,7 @@ async fn a_snapshot_restores_a_volume_that_another_vm_has_written_to() {
     assert!(matches!(back[..], [to] if moment.contains(&to)), "{back:?} is not in {moment:?}");
 }
 
-/// A backup is older than what was attached since. The restored cluster takes the volume for free, and the guest keeps it.
+/// A volume was attached after the backup. The restored cluster considers it free, and the guest keeps it.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_volume_attached_after_the_backup_is_attached_again() {
     if !possible("volumes after a restore") {

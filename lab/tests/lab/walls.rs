@@ -1,4 +1,4 @@
-//! Whom guests reach over `nat`: those of their own project, and where projects are not isolated, those of others.
+//! On `nat`, guests reach those of their own project, and those of others only if neither project is isolated.
 
 use std::{
     io::Write,
@@ -18,7 +18,7 @@ use crate::{
     traveller::{PATIENCE, possible},
 };
 
-/// A guest that others may look for.
+/// A guest and its address.
 struct Neighbour {
     order: Order,
     address: IpAddr,
@@ -35,13 +35,13 @@ impl Libvirt {
         order
     }
 
-    /// What a guest has written to its console, from there on.
+    /// Returns a guest's console output from an offset, and the next offset.
     async fn said(&self, order: &Order, from: u64) -> (String, u64) {
         let (said, next) = self.driver.console_log(order.vm, from, 1 << 20).await.unwrap();
         (String::from_utf8_lossy(&said).into_owned(), next)
     }
 
-    /// Waits until host and guest agree on where it is reached.
+    /// Waits until host and guest agree on the guest's address.
     async fn await_address(&self, order: Order) -> Neighbour {
         let begun = Instant::now();
         loop {
@@ -57,11 +57,11 @@ impl Libvirt {
         }
     }
 
-    /// Whether a guest reaches another one, as it says itself.
+    /// Whether one guest reaches another, according to its own console.
     async fn reaches(&self, from: &Neighbour, to: &Neighbour) -> bool {
         let (_, before) = self.said(&from.order, 0).await;
         let console = self.driver.console().unwrap().console_socket(from.order.vm).await.unwrap();
-        // What is typed is lost if this is closed before it was read.
+        // Keep the socket open: input is lost if it closes before the guest has read it.
         let mut console = UnixStream::connect(console).unwrap();
         writeln!(console, "reach {}", to.address).unwrap();
         let (answer, begun) = (format!("reached {}: ", to.address), Instant::now());
@@ -109,7 +109,7 @@ async fn an_isolated_project_is_reached_by_its_own_guests_alone() {
         }
     }
 
-    // Its project is isolated while it runs: that counts from its next start on.
+    // Isolating a running VM's project takes effect at the VM's next start.
     let [red, other_red, _, grey, default] = &guests[..] else { panic!("there are five") };
     let isolated = Order { isolated: true, ..grey.order.clone() };
     driver.start(&isolated).await.unwrap();
@@ -119,7 +119,7 @@ async fn an_isolated_project_is_reached_by_its_own_guests_alone() {
     let grey = libvirt.await_address(isolated).await;
     assert!(!libvirt.reaches(&grey, default).await && !libvirt.reaches(default, &grey).await);
 
-    // The network is there for as long as one of its VMs is.
+    // The network exists as long as one of its VMs does.
     for (guest, stays) in [(red, true), (other_red, false)] {
         driver.release(guest.order.vm, guest.order.fence).await.unwrap();
         assert_eq!(libvirt.has_network("novacron-nat-red"), stays);

@@ -1,4 +1,4 @@
-//! A guard by itself, and the watchdog that it holds.
+//! Tests of a guard and its watchdog, without a node.
 
 use std::{
     path::Path,
@@ -14,7 +14,7 @@ use crate::{harness::programs, traveller::possible};
 
 const PATIENCE: Duration = Duration::from_secs(5);
 
-/// Whether a watchdog can be had here.
+/// Whether this machine can simulate a watchdog.
 pub fn has_watchdog() -> bool {
     if !Watchdog::is_possible() {
         println!("SKIPPED watchdogs: there is no /dev/fuse");
@@ -35,7 +35,7 @@ fn run(host: &Path, device: &Path) -> Child {
         .unwrap()
 }
 
-/// What a guard takes for a guest.
+/// Starts a process that the guard takes for a guest.
 fn guest(host: &Path) -> Child {
     let instance = host.join("bodies/a");
     std::fs::create_dir_all(&instance).unwrap();
@@ -58,7 +58,7 @@ fn eventually(what: &str, good: impl Fn() -> bool) {
     }
 }
 
-/// What the guard says that it makes sure of under a lease of so many seconds.
+/// Gives the guard a lease, and returns the fencing level that it guarantees.
 fn hold(host: &Path, lease: u64, ttl_s: u64) -> String {
     let warrant = Warrant { lease, asked: since_boot(), ttl: Duration::from_secs(ttl_s) };
     ask(&host.join("guard.sock"), &Request::Hold(warrant)).unwrap()
@@ -70,7 +70,7 @@ fn end(guard: &mut Child) {
 }
 
 #[test]
-fn a_guard_that_ends_leaves_its_watchdog_counting_for_guests_alone() {
+fn stopped_guard_keeps_its_watchdog_armed_only_if_guests_run() {
     if !possible("a watchdog") || !has_watchdog() {
         return;
     }
@@ -81,11 +81,11 @@ fn a_guard_that_ends_leaves_its_watchdog_counting_for_guests_alone() {
     let mut guard = run(host, watchdog.path());
     eventually("it listens", || socket.exists());
     assert!(watchdog.counts());
-    // Under a short lease it could not wait for a renewal.
+    // A short lease leaves the watchdog no time to wait for a renewal.
     assert_eq!(hold(host, 1, 10), "guard");
     assert_eq!(hold(host, 2, 20), "watchdog");
     end(&mut guard);
-    // The kernel tells of a closed file when it comes to it, not before the process is gone.
+    // The kernel reports a closed file asynchronously, possibly after the process has exited.
     eventually("nobody is left that it would count for", || !watchdog.counts());
 
     std::fs::remove_file(&socket).unwrap();
@@ -99,9 +99,9 @@ fn a_guard_that_ends_leaves_its_watchdog_counting_for_guests_alone() {
     guest.wait().unwrap();
 }
 
-/// Killed, such a guard would leave guests that nobody ends: nobody is to rely on its watchdog.
+/// If such a guard were killed, nothing would end its guests. So it must not report the level `watchdog`.
 #[test]
-fn a_watchdog_that_ends_with_its_guard_is_none() {
+fn watchdog_without_magic_close_is_not_relied_on() {
     if !possible("a watchdog") || !has_watchdog() {
         return;
     }
@@ -116,7 +116,7 @@ fn a_watchdog_that_ends_with_its_guard_is_none() {
 }
 
 #[test]
-fn what_is_no_watchdog_is_refused() {
+fn device_that_is_not_a_watchdog_is_refused() {
     let host = tempfile::tempdir().unwrap();
     let mut guard = run(host.path(), Path::new("/dev/null"));
     assert!(!guard.wait().unwrap().success());

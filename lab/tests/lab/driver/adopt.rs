@@ -1,4 +1,4 @@
-//! A guest that somebody else has started is adopted, and runs on.
+//! A foreign guest is adopted and keeps running.
 
 use std::{path::Path, process::Command, sync::Arc};
 
@@ -37,7 +37,7 @@ fn start(host: &DriverHost, vm: VmId, disk: &Path) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_running_guest_is_adopted_and_runs_on() {
+async fn running_guest_is_adopted_without_a_restart() {
     if !possible("the adoption of a running guest") {
         return;
     }
@@ -49,7 +49,7 @@ async fn a_running_guest_is_adopted_and_runs_on() {
     let process = || host.guest(&vm.to_string());
     let before = process().unwrap();
 
-    // Whatever is done about its VM before it is adopted, it stays as it is.
+    // Before the adoption, calls for the same VM id do not touch the guest.
     driver.release(vm, Fence::new(1, 1)).await.unwrap();
     assert_eq!(driver.observe(vm).await.unwrap().observed, Observed::Absent);
     assert_eq!(driver.foreign().await.unwrap().len(), 1);
@@ -72,7 +72,7 @@ async fn a_running_guest_is_adopted_and_runs_on() {
     assert_eq!(driver.observe(vm).await.unwrap().observed, Observed::Running);
     assert!(driver.foreign().await.unwrap().is_empty());
 
-    // It has a snapshot at once, though its disk still has its old name.
+    // A snapshot works at once, although the disk still has its old name.
     let disks = Disks { changes: 1, kept: vec![Layer::from_u64(8)], ..order.disks.clone() };
     let order = Order { disks, fence: Fence::new(1, 3), ..order };
     driver.reconfiguring().unwrap().reconfigure(&order).await.unwrap();
@@ -80,7 +80,7 @@ async fn a_running_guest_is_adopted_and_runs_on() {
     let directory = host.state().join("bodies").join(vm.to_string());
     assert!(directory.join("root.8.qcow2").exists());
 
-    // From its next start on it is one of ours, with the same disk.
+    // From its next start it is an ordinary instance, with the same disk.
     driver.kill(vm, order.fence).await.unwrap();
     driver.start(&order).await.unwrap();
     libvirt.await_boots(vm, 1).await;

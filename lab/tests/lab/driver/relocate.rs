@@ -1,5 +1,5 @@
-//! The disk of a real guest moves to a pool and back while the guest writes numbers. Whatever dies in between, no number is
-//! missing that was flushed.
+//! A real guest's disk moves to a pool and back while the guest writes numbers. No flushed number is lost, whichever
+//! process is killed.
 
 use std::{sync::Arc, time::Duration};
 
@@ -17,7 +17,7 @@ use rustix::process::Signal;
 use super::Libvirt;
 use crate::{harness::programs, traveller::possible};
 
-/// A guest that writes numbers, and the log that says where its disk is.
+/// A guest that writes numbers, and its order, which stands in for the cluster's state.
 pub(super) struct Writer {
     pub(super) libvirt: Libvirt,
     pub(super) order: Order,
@@ -42,7 +42,7 @@ impl Writer {
         writer
     }
 
-    /// Starts the guest, which tells how many numbers it finds.
+    /// Starts the guest. Returns how many numbers it finds on its disk.
     async fn boot(&mut self) -> usize {
         let driver = &self.libvirt.driver;
         driver.start(&self.order).await.unwrap();
@@ -51,7 +51,7 @@ impl Writer {
         self.told("numbers found ").await
     }
 
-    /// The last number that the guest has told with these words.
+    /// Returns the last number that the guest printed after this prefix.
     pub(super) async fn told(&self, words: &str) -> usize {
         let (said, _) = self.libvirt.driver.console_log(self.order.vm, 0, 1 << 20).await.unwrap();
         let said = String::from_utf8_lossy(&said).into_owned();
@@ -59,7 +59,7 @@ impl Writer {
         told.filter_map(|number| number.parse().ok()).next_back().unwrap_or(0)
     }
 
-    /// Kills QEMU and starts the guest anew: it finds all that it has told.
+    /// Kills QEMU, restarts the guest, and checks that it finds every number that it had reported.
     pub(super) async fn crash(&mut self) {
         let vm = self.order.vm;
         self.libvirt.signal(vm, Signal::KILL);
@@ -75,7 +75,7 @@ impl Writer {
         Files { of: Whose::Vm(self.order.vm), copy, pool }
     }
 
-    /// One question, and how far the driver is.
+    /// Calls the driver once, and returns the progress of the copy.
     async fn ask(&self, pivots: bool) -> Result<Option<Progress>, DriverError> {
         let (from, to) = (self.order.disks.copy, self.order.disks.copy + 1);
         let errand = Errand {
@@ -101,13 +101,13 @@ impl Writer {
         }
     }
 
-    /// Copies the disk until nothing remains, and lets the copy take its place.
+    /// Copies the disk completely, and allows the pivot.
     pub(super) async fn get_ready(&mut self) {
         self.until(false, |progress| progress.is_some_and(|it| it.remaining_bytes == 0)).await;
         self.order.disks.may_count = Some(self.files(self.order.disks.copy + 1));
     }
 
-    /// The guest goes over to the copy, and the log names it.
+    /// Pivots to the copy, and makes it the current one in the order.
     pub(super) async fn arrive(&mut self) {
         self.until(true, |progress| progress.is_none()).await;
         let (from, to) = (self.files(self.order.disks.copy), self.files(self.order.disks.copy + 1));
@@ -133,15 +133,15 @@ async fn no_number_is_missing_when_a_disk_moves() {
         writer.arrive().await;
         writer.crash().await;
     }
-    // QEMU dies with a copy that has all, but for what was in its memory.
+    // QEMU dies when the copy is complete except for the data in QEMU's memory.
     writer.until(false, |progress| progress.is_some_and(|it| it.remaining_bytes == 0)).await;
     writer.crash().await;
-    // QEMU or the driver dies at some moment while the guest goes over. However far it came, the next ones go on.
+    // QEMU or the driver dies at some point of the pivot. Their successors must complete it.
     for after_ms in [0, 15, 30, 60, 90, 120, 180] {
         for kills_driver in [true, false] {
             writer.get_ready().await;
             let after = Duration::from_millis(after_ms);
-            // Whoever is killed gives no answer.
+            // Do not wait for the response: the kill comes first.
             let _ = tokio::time::timeout(after, writer.ask(true)).await;
             if kills_driver {
                 writer.libvirt.restart().await;

@@ -57,7 +57,7 @@ impl Writer {
         self.libvirt.host.virsh(&[&[command, &vm], arguments].concat()).unwrap()
     }
 
-    /// Sends a command to QEMU, of which libvirt notices nothing.
+    /// Sends a command to QEMU without libvirt noticing.
     fn qemu(&self, command: &str, arguments: &Value) -> Value {
         let command = json!({ "execute": command, "arguments": arguments }).to_string();
         let response = self.virsh("qemu-monitor-command", &[&command]);
