@@ -1,4 +1,5 @@
-//! The trait of periodic tasks, and the actor that runs one. See docs/adr/0038-periodic-tasks.md.
+//! The trait of periodic tasks, and the actor that runs one.
+//! See docs/adr/0038-periodic-tasks-are-listed-once-and-run-on-blocking-threads.md.
 
 use std::{sync::Arc, time::Duration};
 

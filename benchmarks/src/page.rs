@@ -70,13 +70,13 @@ after its start (row 8), who watched 100 changes a second heard within 45 ms (ro
         "Both processors are busy, with clients and all three nodes. Where 64 clients create VMs (perf) the leader had 41 % of them, each follower 20 %, the clients \
          12 %, and 5 % was idle. Applying entries took 28 %, on the three nodes together, HTTP/2, TLS and what admits and counts requests 29 %, actors 13 %, the log 5 % and \
          Raft 5 %: no large piece is left. A create is several entries of the log (it is asked for, placed and reported), and each is applied three times. What was tried, and what it \
-         gave, is in [ADR 0016](adr/0016-what-profiles-took-out.md).",
+         gave, is in [ADR 0016](adr/0016-optimisations-found-by-profiling-must-stay.md).",
     ),
     (
         2,
         "The processors again. Where 256 locks at a time come over streams (perf) the leader had 47 % of them, each follower 18 %, the clients 9 %, and 7 % was \
          idle. Applying entries took 20 %, the copies in sled 9 %, the log and Raft 5 % each, snapshots 4 %. VMs have more to be told than locks: a label is nearly twice as many \
-         bytes of the log, and a create several entries of it. What was tried, and what it gave, is in [ADR 0016](adr/0016-what-profiles-took-out.md).",
+         bytes of the log, and a create several entries of it. What was tried, and what it gave, is in [ADR 0016](adr/0016-optimisations-found-by-profiling-must-stay.md).",
     ),
     (
         4,

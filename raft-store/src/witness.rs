@@ -1,6 +1,6 @@
 //! Detects a node whose data directory was replaced by an older copy. It has lost votes or entries that it acknowledged
 //! and that quorums relied on. Its peers track acknowledgements and report the loss, and the node stops. Why that
-//! suffices, and where it does not: docs/adr/0024-a-node-that-has-forgotten.md.
+//! suffices, and where it does not: docs/adr/0024-a-node-with-an-outdated-data-directory-is-refused.md.
 
 use std::{
     collections::{BTreeMap, BTreeSet},

@@ -1,5 +1,5 @@
 //! Confirms leadership for linearizable reads, in one round for all concurrent reads: a majority of the voters confirms
-//! that it has cast no later vote. Why that suffices: docs/adr/0022-a-majority-that-promised-nothing.md.
+//! that it has cast no later vote. Why that suffices: docs/adr/0022-a-quorum-confirms-linearizable-reads.md.
 
 use std::{
     collections::{BTreeMap, BTreeSet},

@@ -1,5 +1,5 @@
 //! Piggybacks the commit index on entries. While entries follow each other closely, the leader sends no separate
-//! request for each commit: docs/adr/0016-what-profiles-took-out.md.
+//! request for each commit: docs/adr/0016-optimisations-found-by-profiling-must-stay.md.
 
 use std::{pin::Pin, sync::Arc, time::Duration};
 
