@@ -51,7 +51,7 @@ tests:
               summary: Host h2 is lost
               description: Its lease has expired. VMs with failover start elsewhere once it is proven that their guests have ended; `novacron vm describe` shows what a VM waits for.
 
-  # Nobody drives the zones of a provider that cannot be used: that is told once.
+  # The zones of an unusable provider are unattended too, but that raises no second alert.
   - interval: 15s
     input_series:
       - {series: 'novacron_raft_is_leader{cluster="c", instance="a"}', values: '1x40'}

@@ -1,4 +1,4 @@
-//! What a configuration says, in the terms of the parts that go by it.
+//! Converts the configuration to the types of the components that use it.
 
 use std::{net::SocketAddr, path::PathBuf, sync::Arc, time::Duration};
 
@@ -9,7 +9,7 @@ use raft_store::Timing;
 use super::{Config, HostSection, ReceiverKind, TimingPreset, TracesSection};
 
 impl Config {
-    /// How fast things are expected to go on this node.
+    /// Returns the store's timeouts and snapshot interval.
     #[must_use]
     pub fn timing(&self) -> Timing {
         let snapshot_entries = self.node.snapshot_entries.get();
@@ -40,7 +40,7 @@ impl Config {
         address.get_ref().parse().expect("checked when the file was read")
     }
 
-    /// What cuts the power of hosts.
+    /// Returns the configured fencing agents.
     ///
     /// # Panics
     /// Never: names were checked when the file was read.
@@ -55,10 +55,10 @@ impl Config {
         agents.collect()
     }
 
-    /// Who is told of alerts.
+    /// Returns the receivers of alert notifications.
     ///
     /// # Errors
-    /// Which of their files cannot be read, and why.
+    /// If a receiver's token or CA file cannot be read.
     pub fn receivers(&self) -> Result<Arc<[Receiver]>, String> {
         let read = |path: &PathBuf| {
             cli::read_text(path).map_err(|error| format!("{}: {error}", path.display()))
@@ -101,7 +101,7 @@ impl Config {
 }
 
 impl HostSection {
-    /// What may be given out; what is not told is `whole`'s.
+    /// Returns the host's allocatable capacity. Values that are not configured come from `whole`.
     #[must_use]
     pub fn capacity(&self, whole: Capacity) -> Capacity {
         Capacity {
@@ -113,10 +113,10 @@ impl HostSection {
 }
 
 impl TracesSection {
-    /// How traces are told of a node of this name.
+    /// Returns the trace export options for the named node.
     ///
     /// # Errors
-    /// Why the certificates cannot be read.
+    /// If the CA file cannot be read.
     pub fn told_by(&self, node: &str) -> Result<telemetry::trace::Options, String> {
         let read = |path: &PathBuf| {
             cli::read_text(path).map_err(|error| format!("{}: {error}", path.display()))

@@ -1,4 +1,4 @@
-//! What a new configuration takes from the machine: its name, its address, its memory, its hypervisor.
+//! Detects the machine's name, address, memory and hypervisor for a new configuration.
 
 use std::{
     net::{IpAddr, Ipv4Addr, Ipv6Addr, TcpListener, UdpSocket},
@@ -11,10 +11,10 @@ use super::draft::Hypervisor;
 
 const DRIVER: &str = "novacron-driver-libvirt";
 
-/// This machine's name, as a node can have it.
+/// Derives a node name from the machine's host name.
 ///
 /// # Errors
-/// When nothing of it can be in a name.
+/// If the host name has no usable characters.
 pub fn name() -> Result<Name, String> {
     let system = rustix::system::uname();
     let hostname = system.nodename().to_string_lossy();
@@ -23,7 +23,7 @@ pub fn name() -> Result<Name, String> {
     })
 }
 
-/// The first part of a host name, in lower case, with `-` for whatever no name may have.
+/// Returns the first label of a host name in lower case, with invalid characters replaced by `-`.
 fn name_of(hostname: &str) -> Option<Name> {
     let first = hostname.trim().split('.').next().unwrap_or_default();
     let plain = |c: char| if c.is_ascii_alphanumeric() { c.to_ascii_lowercase() } else { '-' };
@@ -31,13 +31,13 @@ fn name_of(hostname: &str) -> Option<Name> {
     Name::new(text.trim_matches('-')).ok()
 }
 
-/// The address from which this machine reaches the rest of the world.
+/// Returns the source address of the default route.
 ///
 /// # Errors
-/// When it has no default route.
+/// If there is no default route.
 pub fn address() -> Result<IpAddr, String> {
-    // Addresses of documentation: nobody has them, so the default route is taken. Nothing is sent: connecting a
-    // datagram socket only has the kernel choose.
+    // Addresses reserved for documentation use the default route. Nothing is sent: connecting a UDP socket only makes
+    // the kernel choose a source address.
     let four = source(Ipv4Addr::UNSPECIFIED.into(), Ipv4Addr::new(192, 0, 2, 1).into());
     let six = || {
         let far = Ipv6Addr::new(0x2001, 0xdb8, 0, 0, 0, 0, 0, 1);
@@ -56,10 +56,10 @@ fn source(any: IpAddr, far: IpAddr) -> std::io::Result<IpAddr> {
     Ok(socket.local_addr()?.ip())
 }
 
-/// Whether others can reach this machine at an address that somebody gave.
+/// Checks that an address given by the user belongs to this machine.
 ///
 /// # Errors
-/// Why not.
+/// If the address is unspecified or cannot be bound.
 pub fn check_address(address: IpAddr) -> Result<(), String> {
     let remedy = "use one that `ip address` lists";
     if address.is_unspecified() {
@@ -82,10 +82,10 @@ pub fn memory_mib() -> u64 {
     u64::try_from(bytes >> 20).unwrap_or(u64::MAX)
 }
 
-/// What can run VMs here, with libvirt's driver wherever it is. Else why nothing can.
+/// Detects libvirt and its driver.
 ///
 /// # Errors
-/// What is missing.
+/// If the driver is not installed or libvirt is not running.
 pub fn hypervisor() -> Result<Hypervisor, String> {
     let program = driver().ok_or_else(|| format!("{DRIVER} is not installed"))?;
     if !crate::doctor::LIBVIRT.iter().any(|socket| Path::new(socket).exists()) {
@@ -94,7 +94,7 @@ pub fn hypervisor() -> Result<Hypervisor, String> {
     Ok(libvirt(program))
 }
 
-/// A libvirt host, though something for it may be missing.
+/// Returns a libvirt host without checking that libvirt and its driver are installed.
 #[must_use]
 pub fn libvirt_host() -> Hypervisor {
     libvirt(driver().flatten())
@@ -104,7 +104,7 @@ fn libvirt(program: Option<PathBuf>) -> Hypervisor {
     Hypervisor::Libvirt { program, kvm: Path::new("/dev/kvm").exists(), guard: false }
 }
 
-/// Where libvirt's driver is: nothing need be said when it is beside this program.
+/// Finds the libvirt driver. `Some(None)`: it is beside this program, so no path needs to be configured.
 fn driver() -> Option<Option<PathBuf>> {
     let beside = std::env::current_exe().ok()?.with_file_name(DRIVER);
     if beside.is_file() {
@@ -120,7 +120,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_host_name_becomes_a_name() {
+    fn host_name_is_converted_to_a_valid_node_name() {
         for (hostname, name) in [
             ("n1", Some("n1")),
             ("Web-01.Example.org", Some("web-01")),
@@ -139,7 +139,7 @@ mod tests {
     }
 
     #[test]
-    fn an_address_is_one_of_this_machine() {
+    fn only_local_addresses_are_accepted() {
         let check = |address: &str, expected: &str| {
             let said = check_address(address.parse().unwrap()).err().unwrap_or_default();
             assert!(said.contains(expected) && said.is_empty() == expected.is_empty(), "{said:?}");

@@ -8,26 +8,26 @@ use std::{
 
 use domain::name::Name;
 
-/// Where such a node keeps its data. The guard's unit looks there too.
+/// The data directory in a generated configuration. The guard's unit uses the same path.
 const DATA: &str = "/var/lib/novacron";
-/// With longer names the paths of QEMU's sockets are longer than the kernel takes.
+/// With longer names, the paths of QEMU's sockets exceed the kernel's limit.
 const LIBVIRT_NAME_MAX: usize = 24;
 
-/// How it begins, and nobody else's does.
+/// The start of a generated file, by which it is recognised.
 pub(super) const HEAD: &str = "# Configuration of this NovaCron node.";
 
-/// What is to be in it.
+/// The values of a generated configuration.
 #[derive(Clone, Debug)]
 pub struct Draft {
     /// The cluster's name.
     pub cluster: Name,
     /// The node's name, and its host's.
     pub node: Name,
-    /// Where others reach this machine.
+    /// The address at which other nodes and clients reach this machine.
     pub address: IpAddr,
-    /// The port for clients. Other nodes come to the next one.
+    /// The API port. The peer port is the next one.
     pub port: u16,
-    /// What runs VMs.
+    /// Determines the `[[host]]` section.
     pub hypervisor: Hypervisor,
     /// The machine's memory, MiB.
     pub memory_mib: u64,
@@ -39,14 +39,14 @@ fn reserved_memory_mib(memory_mib: u64) -> u64 {
     (1_024 + memory_mib / 20).min(memory_mib / 2)
 }
 
-/// What runs a machine's VMs.
+/// The hypervisor of a generated configuration.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Hypervisor {
-    /// Nothing: the node votes and serves.
+    /// No host: the node only votes and serves the API.
     None,
     /// VMs are only simulated.
     Simulator,
-    /// QEMU, by libvirt.
+    /// QEMU through libvirt.
     Libvirt {
         /// The driver's program, when it is not beside `novacron`.
         program: Option<PathBuf>,
@@ -58,10 +58,10 @@ pub enum Hypervisor {
 }
 
 impl Draft {
-    /// The text of the file.
+    /// Renders the configuration as TOML.
     ///
     /// # Errors
-    /// When the host's name is too long for libvirt.
+    /// If the host's name is too long for libvirt.
     pub fn text(&self) -> Result<String, String> {
         let Draft { cluster, node, address, port, hypervisor, memory_mib } = self;
         let [api, peer] =
@@ -126,13 +126,13 @@ mod tests {
     use crate::config::{Config, VirtType};
 
     #[test]
-    fn what_is_written_is_a_good_configuration() {
+    fn generated_configuration_is_valid() {
         let check = |node: &str, address: &str, hypervisor: Hypervisor| {
             let (cluster, node) = (Name::new("prod").unwrap(), Name::new(node).unwrap());
             let address = address.parse().unwrap();
             let draft = Draft { cluster, node, address, port: 7400, hypervisor, memory_mib: 8_192 };
             let text = draft.text()?;
-            // At the end of a line nothing is left over, and no line is longer than a terminal.
+            // No trailing whitespace, and at most 120 columns.
             assert!(
                 text.lines().all(|line| line == line.trim_end() && line.len() <= 120),
                 "{text}"

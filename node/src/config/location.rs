@@ -1,18 +1,18 @@
-//! Where a node's configuration lies.
+//! Finds a node's configuration file.
 
 use std::path::{Path, PathBuf};
 
 use super::ConfigError;
 
-/// The machine's own: `novacron init` and `join` write it, and the service reads it.
+/// The system-wide file: `novacron init` and `join` write it, and the service reads it.
 pub const SYSTEM: &str = "/etc/novacron/cluster.toml";
-/// Where it is looked for when nobody names it.
+/// The default paths, in search order.
 const PLACES: [&str; 2] = ["cluster.toml", SYSTEM];
 
-/// The configuration when nobody names one: `cluster.toml` in the working directory, else the machine's.
+/// Returns the default configuration file: `cluster.toml` in the working directory, else the system-wide one.
 ///
 /// # Errors
-/// When there is neither. The message says what to do.
+/// If neither exists. The message says what to do.
 pub fn find() -> Result<PathBuf, ConfigError> {
     first(&PLACES.map(Path::new)).ok_or_else(|| {
         ConfigError(format!(
@@ -24,7 +24,7 @@ pub fn find() -> Result<PathBuf, ConfigError> {
 }
 
 fn first(places: &[&Path]) -> Option<PathBuf> {
-    // One that may not be looked at is there: reading it tells why it cannot be had.
+    // An inaccessible path counts as existing, so that reading it reports the real error.
     places.iter().find(|place| place.try_exists().unwrap_or(true)).map(|place| place.to_path_buf())
 }
 
@@ -33,7 +33,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_first_place_with_a_file_is_taken() {
+    fn first_existing_path_is_chosen() {
         let directory = tempfile::tempdir().unwrap();
         let [here, system] = ["here", "system"].map(|name| directory.path().join(name));
         let places = [here.as_path(), system.as_path()];

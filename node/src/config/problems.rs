@@ -1,4 +1,4 @@
-//! What is wrong with a configuration file: all of it at once, each with its line.
+//! Validates a configuration file and reports all problems at once, with line numbers.
 
 use std::{
     collections::BTreeSet,
@@ -12,15 +12,15 @@ use toml::Spanned;
 
 use super::{Config, ConfigError, HostSection};
 
-/// Why a text is no configuration, and where. It does not quote the line: secrets may stand there, and this goes into logs
-/// and bundles.
+/// Formats a TOML error with its line number. The line is not quoted: it may contain secrets, and the message goes into
+/// logs and debug bundles.
 pub(crate) fn of_toml(error: &toml::de::Error, text: &str) -> String {
     let upto = error.span().map_or(0, |at| at.start).min(text.len());
     let line = text.as_bytes()[..upto].iter().filter(|byte| **byte == b'\n').count() + 1;
     format!("  line {line}: {}", error.message())
 }
 
-/// Checks what was read from the text of a file.
+/// Validates a parsed configuration. `text` is its source, for line numbers.
 ///
 /// # Errors
 /// [`ConfigError`] with all problems at once.
@@ -118,7 +118,7 @@ fn check_hosts(problems: &mut Problems, hosts: &[HostSection]) {
     }
 }
 
-/// Checks whether others reach a node at its addresses, and whether it can listen on this machine.
+/// Checks that other machines can connect to the node's addresses, and that the node can listen on this machine.
 ///
 /// # Errors
 /// [`ConfigError`] with all problems at once.
@@ -146,7 +146,7 @@ pub(super) fn check_addresses(config: &Config, text: &str) -> Result<(), ConfigE
             None => (field, value),
         };
         let socket = value.get_ref().parse::<SocketAddr>();
-        // Any port: the node's own may be in use, by the node.
+        // Port 0, because the running node may be using the configured port.
         let bound = socket.map(|socket| TcpListener::bind((socket.ip(), 0)));
         if let Ok(Err(error)) = bound
             && error.kind() == ErrorKind::AddrNotAvailable
@@ -161,7 +161,7 @@ pub(super) fn check_addresses(config: &Config, text: &str) -> Result<(), ConfigE
     if problems.found.is_empty() { Ok(()) } else { Err(ConfigError(problems.found)) }
 }
 
-/// Problems of a file, gathered so that all are told at once.
+/// Collects a file's problems, to report them all at once.
 struct Problems<'a> {
     text: &'a str,
     found: String,
@@ -218,7 +218,7 @@ driver = "simulator"
 "#;
 
     #[test]
-    fn the_example_of_the_repository_is_good() {
+    fn example_configuration_is_valid() {
         let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../cluster.toml");
         let config = Config::read(&path).unwrap();
         assert_eq!(config.cluster.timing, TimingPreset::Normal);
@@ -236,7 +236,7 @@ driver = "simulator"
     }
 
     #[test]
-    fn an_address_must_be_one_that_others_dial_and_this_machine_has() {
+    fn addresses_must_be_reachable_and_local() {
         let check = |peer: &str, listen: &str, expected: &str| {
             let text = GOOD.replace("10.0.0.1:7400", "127.0.0.1:7400");
             let text = text.replace("\"10.0.0.1:7401\"", &format!("\"{peer}\"\n{listen}"));
@@ -253,7 +253,7 @@ driver = "simulator"
         let all = "peer_listen = \"0.0.0.0:7401\"";
         check("127.0.0.1:7401", "", "");
         check("n1.example:7401", all, "");
-        // TEST-NET-1: nobody's.
+        // TEST-NET-1: assigned to no machine.
         check("192.0.2.1:7401", all, "");
         check(
             "192.0.2.1:7401",
@@ -272,7 +272,7 @@ driver = "simulator"
     }
 
     #[test]
-    fn every_problem_is_told_with_its_line() {
+    fn every_problem_is_reported_with_its_line() {
         assert!(Config::parse(GOOD).is_ok());
         let bad = GOOD
             .replace("\"prod\"", "\"Prod!\"")
