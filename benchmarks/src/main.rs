@@ -44,38 +44,38 @@ use crate::{
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
-/// Measures NovaCron beside its peers, and writes a page of it.
+/// Benchmarks NovaCron against comparable systems and writes a report.
 #[derive(Parser)]
 #[command(version)]
 struct Cli {
-    /// Take only these rows, by number.
+    /// Run only the rows with these numbers.
     #[arg(long = "row", value_name = "N", value_delimiter = ',')]
     rows: Vec<u8>,
-    /// With so many clients at a time.
+    /// The numbers of concurrent clients.
     #[arg(long, value_name = "N", value_delimiter = ',', default_values_t = [1, 16, 64, 256])]
     clients: Vec<usize>,
-    /// Measure how it grows, beside nothing: with nodes, with VMs, and over links that are late.
+    /// Measure how NovaCron alone scales with nodes, VMs and network latency.
     #[arg(long, conflicts_with = "clients")]
     growth: bool,
-    /// Measure nothing, and write the page anew of the figures that are there.
+    /// Regenerate the report from existing results, without measuring.
     #[arg(long, conflicts_with_all = ["rows", "clients", "short"])]
     page_only: bool,
-    /// Compare builds with each other by turns, and print a table. Each is a directory with the programs.
+    /// Compare builds in alternating runs and print a table. Each directory holds the programs of one build.
     #[arg(long, value_name = "DIRECTORY", value_delimiter = ',', conflicts_with_all = ["rows", "growth"])]
     compare: Vec<PathBuf>,
     /// How often each build is measured.
     #[arg(long, value_name = "N", default_value_t = 5, requires = "compare")]
     rounds: usize,
-    /// Leave out the idle clusters of the comparison.
+    /// Skip the idle clusters in the comparison.
     #[arg(long, requires = "compare")]
     no_idle: bool,
-    /// Only see that it works: the figures mean nothing.
+    /// Run a quick smoke test; its results are not meaningful.
     #[arg(long)]
     short: bool,
-    /// Where to write the page.
+    /// Where to write the report.
     #[arg(long, value_name = "FILE", default_value = "target/benchmarks.md")]
     page: PathBuf,
-    /// Where to write the figures.
+    /// Where to write the results as JSON.
     #[arg(long, value_name = "FILE", default_value = "target/benchmarks.json")]
     json: PathBuf,
 }

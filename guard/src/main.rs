@@ -37,15 +37,15 @@ use watchdog::Watchdog;
 #[derive(Parser)]
 #[command(version)]
 struct Options {
-    /// The Unix socket on which the node and the driver find this guard. What the guard has been told is
-    /// kept in a file beside it; a directory in /run suits both.
+    /// The Unix socket to listen on, for the node and the driver. The guard stores the last lease in a
+    /// file beside it. Use a directory in /run.
     #[arg(long, value_name = "PATH")]
     socket: PathBuf,
     /// The directory with the host's instances: `bodies` in the state directory of its driver.
     #[arg(long = "bodies", value_name = "DIRECTORY")]
     instances: PathBuf,
-    /// A watchdog device, as /dev/watchdog, that no other program uses. The machine is reset when this guard
-    /// stands still, or a guest does not end that is to. Without one nothing covers that.
+    /// A watchdog device that no other program uses, such as /dev/watchdog. It resets the machine if the
+    /// guard hangs or cannot kill a guest. Without it, these failures are not covered.
     #[arg(long, value_name = "DEVICE")]
     watchdog: Option<PathBuf>,
 }

@@ -35,29 +35,29 @@ use libvirt::event;
 #[derive(Parser)]
 #[command(version)]
 struct Options {
-    /// The Unix socket on which the node finds this driver.
+    /// The Unix socket to listen on, for the node.
     #[arg(long, value_name = "PATH")]
     socket: PathBuf,
-    /// Where disks, consoles, images and the durable fence record lie. Keep the path short: QEMU's
-    /// sockets in it may have at most 107 characters.
+    /// The directory for disks, consoles, images and the fence record. Keep the path short: the paths of
+    /// QEMU's sockets in it are limited to 107 characters.
     #[arg(long, value_name = "DIRECTORY")]
     state: PathBuf,
     /// The libvirt connection.
     #[arg(long, value_name = "URI", default_value = "qemu:///system")]
     uri: String,
-    /// The accelerator: `kvm`, or `qemu` for none. It is never guessed: a /dev/kvm that opens proves
-    /// nothing.
+    /// The accelerator: `kvm`, or `qemu` for emulation. It is not detected, because KVM can be unusable
+    /// even if /dev/kvm opens.
     #[arg(long, value_name = "TYPE", default_value = "kvm", value_parser = ["kvm", "qemu"])]
     virt_type: String,
-    /// Where other hosts' libvirt daemons reach this one, for guests that move: `qemu+tls://h1/system`
-    /// encrypts what is copied, `qemu+tcp://h1/system` does not. Without it no guest can come here.
+    /// The URI at which other hosts reach this libvirt for live migration. `qemu+tls://h1/system` is
+    /// encrypted, `qemu+tcp://h1/system` is not. Without it, no guest can migrate to this host.
     #[arg(long, value_name = "URI")]
     migration_uri: Option<String>,
-    /// A pool of disks and where it is mounted; repeat for more. `novacron node make-pool` makes a directory
-    /// one.
+    /// A pool and its mount point; repeat for more. `novacron node make-pool` turns a directory into a
+    /// pool.
     #[arg(long = "pool", value_name = "NAME=DIRECTORY", value_parser = pool::read)]
     pools: Vec<(domain::name::Name, PathBuf)>,
-    /// The socket of the host's guard. No guest is let execute unless it says that it may.
+    /// The socket of the host's guard. Guests then run only with the guard's permission.
     #[arg(long, value_name = "PATH")]
     guard: Option<PathBuf>,
 }

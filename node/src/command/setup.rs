@@ -21,7 +21,7 @@ use novacron::{
 
 use super::{ConfigFile, service};
 
-/// What is said of a machine that has no configuration yet. The rest is taken from the machine.
+/// Options for a machine that has no configuration yet. Omitted values are detected.
 #[derive(clap::Args)]
 pub(super) struct MachineOptions {
     /// The name of this node and of its host. Default: the machine's host name.
