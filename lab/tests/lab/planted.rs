@@ -97,7 +97,7 @@ async fn a_late_call_is_refused() {
 }
 
 /// A start that was requested before its guest failed over, and runs afterwards.
-struct PacketDelay {
+struct LateCall {
     guest: Traveller,
     /// The number of the host on which it was requested.
     home: usize,
@@ -108,7 +108,7 @@ struct PacketDelay {
 /// Makes a driver start a guest that has failed over by then. The call blocks in libvirt before its QEMU exists, which
 /// a guard would kill. It continues only when the host has a lease again, so that no guard interferes. The driver
 /// completes the call even though its caller is gone.
-async fn call_late(cluster: &Cluster) -> PacketDelay {
+async fn call_late(cluster: &Cluster) -> LateCall {
     const NAME: &str = "web";
     let client = cluster.client().unwrap();
     await_guarded(&client).await;
@@ -130,7 +130,7 @@ async fn call_late(cluster: &Cluster) -> PacketDelay {
     await_guarded(&client).await;
     let since_1970 = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap();
     cluster.release_networks(home).unwrap();
-    PacketDelay { guest, home, went_on_us: u64::try_from(since_1970.as_micros()).unwrap() }
+    LateCall { guest, home, went_on_us: u64::try_from(since_1970.as_micros()).unwrap() }
 }
 
 async fn await_guarded(client: &Client) {
