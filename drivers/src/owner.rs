@@ -145,6 +145,14 @@ mod tests {
     }
 
     #[test]
+    fn owner_file_keeps_its_released_bytes() {
+        let directory = tempfile::tempdir().unwrap();
+        write(directory.path(), &Owner { cluster: id(1), host: id(2) }).unwrap();
+        let released = r#"{"cluster":"00000000-0000-0000-0000-000000000001","host":"00000000-0000-0000-0000-000000000002"}"#;
+        assert_eq!(std::fs::read_to_string(directory.path().join("owner.json")).unwrap(), released);
+    }
+
+    #[test]
     fn malformed_orphan_ids_are_refused() {
         let vm: VmId = id(7);
         assert!(is_orphan_id(&orphan_id(vm, domain::Fence::new(1, 2))));

@@ -84,9 +84,16 @@ mod tests {
         let record = Record::open(&path).unwrap();
         assert_eq!(record.read().unwrap(), None);
         let until = Duration::from_nanos(7);
-        for (over, watched) in [(true, true), (false, true), (true, false)] {
+        // A guard of another release reads these lines after an upgrade.
+        for (over, watched, line) in [
+            (true, true, "5 7 over watched"),
+            (false, true, "5 7 held watched"),
+            (true, false, "5 7 over"),
+        ] {
             let held = Held { lease: 5, until, over, watched };
             record.write(held).unwrap();
+            let written = std::fs::read_to_string(&path).unwrap();
+            assert_eq!(written, format!("{} {line}\n", record.boot));
             assert_eq!(Record::open(&path).unwrap().read().unwrap(), Some(held));
         }
         let later = Record { boot: "another".into(), path: path.clone() };

@@ -183,14 +183,21 @@ mod tests {
         }
     }
 
+    /// Nodes and guards of different releases exchange these lines.
     #[test]
-    fn requests_round_trip_and_bad_lines_are_refused() {
+    fn requests_keep_their_released_lines_and_bad_lines_are_refused() {
         let (asked, ttl) = (Duration::from_nanos(7_000_000_123), Duration::from_secs(20));
-        let hold = Request::Hold(Warrant { lease: u64::MAX, asked, ttl });
-        let may = Request::May(3, "vm".to_owned());
-        for request in [Request::Ready, hold, may, Request::End, Request::Dismiss(7)] {
-            assert_eq!(request.to_string().parse(), Ok(request));
+        for (request, line) in [
+            (Request::Ready, "ready"),
+            (Request::Hold(Warrant { lease: 9, asked, ttl }), "hold 9 7000000123 20000"),
+            (Request::May(u64::MAX, "vm".to_owned()), "may 18446744073709551615 vm"),
+            (Request::End, "end"),
+            (Request::Dismiss(7), "dismiss 7"),
+        ] {
+            assert_eq!(request.to_string(), line);
+            assert_eq!(line.parse(), Ok(request));
         }
+        assert_eq!([Level::Guard, Level::Watchdog].map(Level::as_str), ["guard", "watchdog"]);
         for bad in ["", "hold 1 2", "hold a 2 3", "may 3", "kill", "dismiss"] {
             assert!(bad.parse::<Request>().is_err(), "{bad}");
         }

@@ -221,3 +221,26 @@ fn sync(directory: &Path) -> Result<(), DamageError> {
     let synced = File::open(directory).and_then(|directory| directory.sync_all());
     synced.map_err(DamageError::io(directory))
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The fields that a5b2af1b wrote to the marker of a new node, without the map's header.
+    const RELEASED: &[u8] = b"\xa5store\xc4\x10\x01\xa2\xb0\"YFu}\x8f\x98\xf2\xb5G\x0f\xa4w\
+        \xa5begun\xc3\xa5boots\x01\xa4seal\xce\x850d\xd4\
+        \xa5place\x82\xa5inode\xce\x00\x9b\t\x19\xa7made_ns\xcf\x18\xf4\xac\x18,\x18\xc9\xb1";
+
+    #[test]
+    fn marker_keeps_its_released_bytes() {
+        for (header, last_field, expected) in [
+            (b"\x85", &b""[..], Trust::Whole),
+            (b"\x86", b"\xa5trust\xa6Copied", Trust::Copied),
+            (b"\x86", b"\xa5trust\xa6Forgot", Trust::Forgot),
+        ] {
+            let bytes = [header, RELEASED, last_field].concat();
+            let marker: Marker = codec::decode(&bytes).unwrap();
+            assert_eq!((marker.trust, codec::encode(&marker)), (expected, bytes));
+        }
+    }
+}

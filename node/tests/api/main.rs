@@ -38,6 +38,7 @@ mod identity;
 mod images;
 mod kinds;
 mod locks;
+mod log_fields;
 mod manifests;
 mod metrics;
 mod migration;
