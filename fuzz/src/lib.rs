@@ -1,5 +1,5 @@
 //! The seed corpus of the fuzz targets: valid samples that NovaCron's own code generates.
-#![allow(clippy::expect_used, reason = "a sample that cannot be made ends the run")]
+#![allow(clippy::expect_used, reason = "an invalid sample ends the run")]
 
 use std::{fs, path::PathBuf};
 
@@ -31,7 +31,7 @@ fn id<K: TypedUuidKind>(n: u128) -> TypedUuid<K> {
 /// A few encoded commands, and the state after applying them.
 #[must_use]
 pub fn history() -> (Vec<Vec<u8>>, State) {
-    let name = |text: &str| Name::new(text).expect("it is a name");
+    let name = |text: &str| Name::new(text).expect("the name is valid");
     let lock = (name("default"), name("deploy"));
     let commands = [
         Command::Cluster(ClusterCommand::Found(Box::new(Founding {

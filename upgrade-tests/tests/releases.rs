@@ -2,7 +2,7 @@
 //!
 //! The previous release comes from git. The next one is this one with one more field and one more resource; see
 //! `scripts/release-source`. More histories: `HISTORY_SEEDS=300 scripts/cargo-all test --test releases`
-#![allow(clippy::unwrap_used, clippy::panic, reason = "a test that cannot go on fails")]
+#![allow(clippy::unwrap_used, clippy::panic, reason = "a panic fails the test")]
 #![allow(clippy::wildcard_enum_match_arm, reason = "tests pick the variants they are about")]
 #![allow(dead_code, reason = "other test programs use the rest of the shared modules")]
 

@@ -109,7 +109,7 @@ fn adoption_keeps_the_power_state() {
         let (mut world, adopted) = adopting(|adoption| adoption.desired = told);
         adopted.unwrap();
         report(&mut world, Observed::Absent, None);
-        assert_eq!(action(&world), Action::Prepare, "it was not taken over yet");
+        assert_eq!(action(&world), Action::Prepare, "the guest is not adopted yet");
         report(&mut world, seen, None);
         assert_eq!(world.state.vms[&id(7)].desired, expected, "{told:?}, {seen:?}");
         assert_eq!(action(&world), Action::Rest, "{told:?}, {seen:?}");

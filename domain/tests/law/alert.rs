@@ -106,20 +106,20 @@ fn lasting_condition_fires_is_notified_and_resolves() {
     assert_eq!(shown(&world), (PENDING, Told::Nothing));
     world.tick(5_000);
     assert_eq!(shown(&world), (PENDING, Told::Nothing));
-    assert!(world.state.news(WALL_MS).is_empty(), "what is pending is no news");
+    assert!(world.state.news(WALL_MS).is_empty(), "a pending alert is not notified");
     world.tick(5_000);
     assert_eq!(shown(&world), (FIRING, Told::Nothing));
     assert_eq!(alert(&world).unwrap().value, Some(81));
 
     notify(&mut world, 1).unwrap();
-    assert_eq!(status(&world, 1), Status::Running, "there are workers");
+    assert_eq!(status(&world, 1), Status::Running, "a worker is free");
     assert_eq!(world.state.notices().count(), 1);
     let twice = notify(&mut world, 2).unwrap_err();
-    assert_eq!(twice.reason, Reason::Fenced, "one tells");
+    assert_eq!(twice.reason, Reason::Fenced, "only one notification runs at a time");
     notified(&mut world, 1, AlertState::Firing, true);
     assert_eq!((status(&world, 1), shown(&world)), (Status::Done, (FIRING, Told::Firing)));
     world.tick(60_000);
-    assert!(notify(&mut world, 2).is_err(), "it is told once");
+    assert!(notify(&mut world, 2).is_err(), "an alert is notified only once");
 
     disk(&mut world, 50);
     world.tick(5_000);
@@ -187,7 +187,7 @@ fn failed_notification_is_given_up_and_repeated_later() {
     notified(&mut world, 1, AlertState::Firing, false);
     let given_up = (Status::RolledBack, (FIRING, Told::Perhaps));
     assert_eq!((status(&world, 1), shown(&world)), given_up);
-    assert!(notify(&mut world, 2).is_err(), "people are left alone for a while");
+    assert!(notify(&mut world, 2).is_err(), "the next attempt is delayed");
     world.tick(300_000);
     notify(&mut world, 2).unwrap();
     // No result is reported before the deadline.
@@ -239,7 +239,7 @@ fn silence_suppresses_notifications_until_it_expires() {
     assert_eq!(shown(&world), (FIRING, Told::Nothing));
     assert!(notify(&mut world, 1).is_err());
     set(&mut world, silence(100_000, Some("n2"))).unwrap();
-    assert_eq!(world.state.news(WALL_MS + world.now_ms).len(), 1, "of another node");
+    assert_eq!(world.state.news(WALL_MS + world.now_ms).len(), 1, "the silence is for another node");
     set(&mut world, silence(100_000, Some("n1"))).unwrap();
     world.tick(100_000);
     assert!(world.state.silences.is_empty());
@@ -434,7 +434,7 @@ fn resolution_is_notified_before_the_alert_is_deleted() {
     assert_eq!(shown(&world), (PENDING, Told::Nothing));
     disk(&mut world, 10);
     world.tick(5_000);
-    assert_eq!(shown(&world), (RESOLVED, Told::Nothing), "it is not forgotten: it is being told");
+    assert_eq!(shown(&world), (RESOLVED, Told::Nothing), "the alert is kept during a notification");
     notified(&mut world, 1, AlertState::Firing, true);
     assert_eq!(shown(&world), (RESOLVED, Told::Firing));
     disk(&mut world, 90);
@@ -442,7 +442,7 @@ fn resolution_is_notified_before_the_alert_is_deleted() {
     assert_eq!(shown(&world), (PENDING, Told::Firing));
     world.admin(Command::Alert(AlertCommand::DeleteRule { rule: name("full") })).unwrap();
     world.tick(2 * 3_600_000);
-    assert_eq!(shown(&world), (RESOLVED, Told::Firing), "nobody knows yet");
+    assert_eq!(shown(&world), (RESOLVED, Told::Firing), "the resolution is not notified yet");
     notify(&mut world, 2).unwrap();
     notified(&mut world, 2, AlertState::Resolved, true);
     world.tick(5_000);

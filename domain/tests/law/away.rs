@@ -61,7 +61,7 @@ fn host_is_not_lost_until_its_absence_expires() {
 fn absent_host_can_be_confirmed_dead() {
     let mut world = World::new();
     let confirm = || Command::Host(HostCommand::ConfirmDead { host: id(1), boot: id(1) });
-    assert!(world.admin(confirm()).is_err(), "it is heard of");
+    assert!(world.admin(confirm()).is_err(), "the host is reachable");
     leave(&mut world, 1, 600 * SECOND, true).unwrap();
     world.admin(confirm()).unwrap();
     assert_eq!(status(&world, 1), Status::Lost);
@@ -192,7 +192,7 @@ fn after_a_reboot(run_policy: RunPolicy) -> (World, [Phase; 4], Action) {
 }
 
 fn grant_of_another_boot() -> Command {
-    let Command::Host(HostCommand::Grant(mut grant)) = grant(1) else { panic!("it is no grant") };
+    let Command::Host(HostCommand::Grant(mut grant)) = grant(1) else { panic!("expected a grant") };
     grant.boot = id(77);
     Command::Host(HostCommand::Grant(grant))
 }
@@ -261,7 +261,7 @@ proptest! {
             }
             match world.state.leases.get(&id(1)) {
                 Some(lease) => prop_assert!(lease.ends_ms() >= told_ms, "{lease:?}, {told_ms}"),
-                None => prop_assert!(world.state.now_ms > told_ms, "it lapsed early"),
+                None => prop_assert!(world.state.now_ms > told_ms, "the lease expired early"),
             }
         }
     }

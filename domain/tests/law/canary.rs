@@ -85,7 +85,7 @@ fn flies(world: &mut World, n: u128, expected: u128) {
     assert_eq!(world.state.vms[&vm].project, canary::name());
     let again = CanaryCommand::Turn { host, vm: id(100 + n + 1), operation: id(200 + n + 1) };
     let refused = world.node(Command::Canary(again)).unwrap_err();
-    assert_eq!(refused.reason, Reason::Fenced, "it is on its way");
+    assert_eq!(refused.reason, Reason::Fenced, "a canary is in progress");
     place(world, vm, host);
     report(world, vm, Observed::Ready);
     report(world, vm, Observed::Running);
@@ -102,7 +102,7 @@ fn hosts_get_a_canary_in_rotation() {
     let mut world = world();
     for (round, host) in [1, 2, 3, 1].into_iter().enumerate() {
         flies(&mut world, 10 * round as u128, host);
-        assert!(world.state.canary_turn().is_none(), "until it is time again");
+        assert!(world.state.canary_turn().is_none(), "the interval has not passed");
         for _ in 0..60 {
             world.tick(10_000);
             renew(&mut world);
@@ -184,7 +184,7 @@ fn unplaced_or_deleted_canary_is_not_a_failure() {
         renew(&mut world);
     }
     turn(&mut world, 2).unwrap();
-    assert!(!world.state.vms.contains_key(&vm), "nothing was made yet, so it is gone at once");
+    assert!(!world.state.vms.contains_key(&vm), "an unplaced VM is deleted at once");
     turn(&mut world, 3).unwrap();
     assert_eq!((host, failures(&world, 1), under_way(&world)), (id(1), 0, None));
 
@@ -208,7 +208,7 @@ fn unplaced_or_deleted_canary_is_not_a_failure() {
     assert_eq!(host, id(2));
     delete(&mut world, vm);
     turn(&mut world, 31).unwrap();
-    assert_eq!(failures(&world, 2), 1, "as before");
+    assert_eq!(failures(&world, 2), 1, "the deletion is not a failure");
     assert_eq!(alerts(&world), [(Subject::Host(host), AlertState::Firing)]);
     // Disabling canaries resolves the alert.
     let never = SettingCommand::Set { key: Key::CanaryIntervalMs, value: 0 };
@@ -245,7 +245,7 @@ fn broken_host_does_not_block_the_others() {
     assert!(said.contains("exists already"), "{said}");
     turn(&mut world, 21).unwrap();
     let (host, vm) = under_way(&world).unwrap();
-    assert_eq!(host, id(2), "the next one");
+    assert_eq!(host, id(2), "the next host gets the canary");
     place(&mut world, vm, host);
     report(&mut world, vm, Observed::Ready);
     report(&mut world, vm, Observed::Running);
@@ -256,7 +256,7 @@ fn broken_host_does_not_block_the_others() {
     turn(&mut world, 22).unwrap();
     assert_eq!(failures(&world, 2), 1);
     assert!(!world.state.vms[&vm].deleting);
-    assert_eq!(world.state.canary_turn(), None, "a person has to");
+    assert_eq!(world.state.canary_turn(), None, "an admin must delete the protected VM");
     // The third host is retried although the canaries of the first two still exist.
     delete(&mut world, id(800));
     wait(&mut world);

@@ -94,7 +94,7 @@ fn disks(world: &World, vm: u128) -> Disks {
 fn volume_is_free_once_its_guest_has_released_it() {
     let mut world = running(&[(1, 1), (2, 1), (3, 2)]);
     volume(&mut world, 1, None).unwrap();
-    assert_eq!(world.state.used_on(id(1)).disk_mib, 0, "it lies nowhere yet");
+    assert_eq!(world.state.used_on(id(1)).disk_mib, 0, "the volume is not on a host yet");
     let operation = attach(&mut world, 1, 1).unwrap();
     assert_eq!(world.state.volumes[&id(1)].place, Some(Lies::Host(id(1))));
     assert_eq!(world.state.used_on(id(1)).disk_mib, 10);
@@ -104,7 +104,7 @@ fn volume_is_free_once_its_guest_has_released_it() {
     report(&mut world, id(1), Observed::Running, 1);
     assert_eq!(world.state.operations[&operation].status, Status::Done);
     assert_eq!(action(&world, 1), Action::Rest);
-    assert!(disks(&world, 1).volumes[0].made, "it is not made again");
+    assert!(disks(&world, 1).volumes[0].made, "the volume is not created again");
 
     let before = world.state.instance_of(id(1)).unwrap().fence;
     let operation = detach(&mut world, 1).unwrap();
@@ -244,7 +244,7 @@ fn rollback_kills_the_guest_and_keeps_the_replaced_data_for_a_day() {
     assert_eq!(action(&world, 1), Action::Kill);
     report(&mut world, id(1), Observed::Stopped(Ended::Killed), 1);
     assert_eq!(world.state.vms[&id(1)].desired, Desired::Running);
-    assert_eq!(action(&world, 1), Action::Start, "without a pause, as after a crash");
+    assert_eq!(action(&world, 1), Action::Start, "the guest restarts without a delay");
     let wanted = disks(&world, 1);
     let rollback = wanted.rollback.unwrap();
     assert_eq!((wanted.kept.len(), rollback.to), (2, wanted.kept[0]));

@@ -74,11 +74,11 @@ fn mac_addresses_are_unique_and_survive_an_upgrade() {
     assert!(vm(&world, 2).seeded);
     change(&mut world, 1, with(3)).unwrap();
     let (first, second) = (vm(&world, 1).card_macs(), vm(&world, 2).card_macs());
-    assert_eq!((first.len(), &first[..1]), (3, &old[..]), "a card keeps its address");
+    assert_eq!((first.len(), &first[..1]), (3, &old[..]), "a NIC keeps its MAC address");
     let mut all = [first, second].concat();
     all.sort();
     all.dedup();
-    assert_eq!(all.len(), 5, "no two have the same: {all:?}");
+    assert_eq!(all.len(), 5, "MAC addresses are unique: {all:?}");
     // An unrelated update keeps the MAC addresses.
     let before = vm(&world, 2).macs.clone();
     change(&mut world, 2, VmSpec { memory_mib: 300, ..with(2) }).unwrap();
@@ -90,7 +90,7 @@ fn placement_requires_the_cpu_model() {
     let with = |cpu: &str| VmSpec { cpu: cpu.to_owned(), ..spec() };
     let mut world = World::new();
     create(&mut world, 1, spec()).unwrap();
-    assert!(place(&mut world, id(1), id(1)), "of a host that has not told nothing is known");
+    assert!(place(&mut world, id(1), id(1)), "a host that reported no CPUs is eligible");
     tell(&mut world, 1, "a", &["x86-64-v2", "Nehalem"]).unwrap();
     tell(&mut world, 2, "b", &["x86-64-v2", "x86-64-v3"]).unwrap();
     tell(&mut world, 3, "a", &[]).unwrap();
@@ -195,7 +195,7 @@ fn ip_addresses_are_kept_only_while_the_guest_runs() {
     report(&mut world, id(1), Observed::Ready);
     report(&mut world, id(1), Observed::Running);
     assert_eq!(tell(&mut world, None, found(2)), found(2));
-    assert_eq!(tell(&mut world, Some(Fence::new(1, 1)), found(3)), found(2), "of a stale owner");
+    assert_eq!(tell(&mut world, Some(Fence::new(1, 1)), found(3)), found(2), "the fence is stale");
     let many = (0..99).flat_map(found).collect();
     assert_eq!(tell(&mut world, None, many).len(), limit::ADDRESSES_MAX);
     report(&mut world, id(1), Observed::Stopped(novacron_domain::instance::Ended::Shutdown));

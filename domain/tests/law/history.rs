@@ -53,7 +53,7 @@ fn what_long_histories_do_stays() {
 
 /// Every third cluster starts at the oldest protocol and is upgraded halfway.
 #[test]
-fn invariants_hold_whatever_happens() {
+fn invariants_hold_in_random_histories() {
     let (seeds, steps) = (number("HISTORY_SEEDS", 12), number("HISTORY_STEPS", 600));
     let mut accepted: BTreeMap<&str, u32> = BTreeMap::new();
     for seed in 0..seeds {

@@ -137,7 +137,7 @@ fn expired_lease_makes_a_machine_lost_and_a_zone_unattended() {
         assert_eq!(world.state.hosts[&id(1)].status, status);
         assert_eq!(world.state.phase(&world.state.vms[&id(1)]), phase);
         let next = world.state.next_action(world.state.instance_of(id(1)).unwrap());
-        assert_eq!(next, Action::Rest, "nobody is there to do anything");
+        assert_eq!(next, Action::Rest, "no node drives the host");
         world.admin(create_as(2, renting(10_000))).unwrap();
         world.node(place(2, 1)).unwrap();
         assert_eq!(world.state.instance_of(id(2)).is_some(), takes);

@@ -74,7 +74,7 @@ fn the_disk_of_an_image_is_counted() {
     create(&mut world, 2, 0).unwrap();
     assert!(place(&mut world, 1));
     assert_eq!(disk_used(&world), 6_000);
-    assert!(!place(&mut world, 2), "there is no room for it");
+    assert!(!place(&mut world, 2), "the host has too little disk space");
 }
 
 #[test]

@@ -74,7 +74,7 @@ fn disk_changes_made_after_the_backup_do_not_complete_new_ones() {
         }
         let operation = detach(&mut world, 1).unwrap();
         report(&mut world, id(1), Observed::Running, 7);
-        assert!(world.state.volumes[&id(1)].attached.is_some(), "the guest has it");
+        assert!(world.state.volumes[&id(1)].attached.is_some(), "the guest still uses the volume");
         assert!(!status(&world, operation).is_final());
         do_all(&mut world, Observed::Running);
         assert_eq!(status(&world, operation), Status::Done);

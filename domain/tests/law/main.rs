@@ -1,5 +1,5 @@
 //! Black-box tests of the state machine: golden encodings, transition tables, transcripts and properties.
-#![allow(clippy::unwrap_used, clippy::panic, reason = "a test that cannot go on fails")]
+#![allow(clippy::unwrap_used, clippy::panic, reason = "a panic fails the test")]
 #![allow(clippy::wildcard_enum_match_arm, reason = "tests pick the variants they are about")]
 
 mod adopt;

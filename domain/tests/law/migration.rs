@@ -353,7 +353,7 @@ impl Machines {
         if let [n] = runs[..]
             && let Real::Guest { life, .. } = self.hosts[n].real
         {
-            assert!(life >= self.last, "an old guest came back: {life} after {}", self.last);
+            assert!(life >= self.last, "a stale guest executes: {life} after {}", self.last);
             self.last = life;
         }
     }
@@ -505,9 +505,9 @@ impl Machines {
             Real::Nothing | Real::Disks | Real::Coming | Real::Arrived { .. } | Real::Left => false,
         };
         let at = self.hosts.iter().position(has_it);
-        let at = at.unwrap_or_else(|| panic!("it is nowhere: {:?}", self.hosts));
+        let at = at.unwrap_or_else(|| panic!("no host has the VM: {:?}", self.hosts));
         assert_eq!(self.hosts[at].id, instance.host);
-        assert_eq!(self.hosts[1 - at].real, Real::Nothing, "something was left behind");
+        assert_eq!(self.hosts[1 - at].real, Real::Nothing, "the other host still has an instance");
         for row in state.operations.values() {
             // A migration cannot be rolled back after the switch, so a missed deadline makes it stuck.
             let switched = row.migration.as_ref().is_some_and(|row| row.step.is_past_switch());
@@ -542,7 +542,7 @@ fn a_migration_keeps_the_guest() {
         machines.calm(20);
         machines.assert_whole();
         assert_eq!(machines.executing(), [count as usize % 2]);
-        assert_eq!(machines.boots, 1, "the guest began anew");
+        assert_eq!(machines.boots, 1, "the guest was restarted");
     }
     let done = machines.world.state.operations.values().filter(|row| row.status == Status::Done);
     assert_eq!(done.count(), 4);
@@ -562,7 +562,7 @@ fn unresponsive_guest_migrates_back() {
         }
         machines.calm(20);
         machines.assert_whole();
-        assert_eq!(machines.boots, 1, "the guest began anew");
+        assert_eq!(machines.boots, 1, "the guest was restarted");
         let status = machines.world.state.operations[&id(1_001)].status;
         match machines.executing()[..] {
             [0] => assert_eq!(status, Status::RolledBack, "{cancelled:?}"),
@@ -581,7 +581,7 @@ fn unresponsive_guest_migrates_back() {
             assert_eq!(machines.executing(), [0]);
         }
     }
-    assert!(ended.contains(&Status::Stuck), "the way back was never cancelled: {ended:?}");
+    assert!(ended.contains(&Status::Stuck), "no migration back was cancelled: {ended:?}");
 }
 
 /// The operation gets stuck before the guest migrates back, and an admin resumes it.
@@ -648,11 +648,11 @@ fn unresponsive_guest_stays_if_it_cannot_migrate_back() {
         || machines.executing() != [1]
     {
         machines.calm(1);
-        assert!(machines.world.now_ms < 1_000_000, "it never turned back");
+        assert!(machines.world.now_ms < 1_000_000, "the migration back never started");
     }
     let (vm, operation) = (machines.vm, id(54));
     machines.world.admin(Command::Vm(VmCommand::Stop { vm, force: true, operation })).unwrap();
-    assert_eq!(machines.world.state.operations[&id(1_001)].status, Status::Done, "it has moved");
+    assert_eq!(machines.world.state.operations[&id(1_001)].status, Status::Done, "the VM has migrated");
 }
 
 /// The guest has left the source, and the target is lost before it reports the arrival.
@@ -698,7 +698,7 @@ fn every_step_can_be_undone() {
                 machines.cancel();
                 machines.calm(20);
                 machines.assert_whole();
-                assert_eq!(machines.boots, 1, "the guest began anew");
+                assert_eq!(machines.boots, 1, "the guest was restarted");
             }
         }
     }
@@ -757,7 +757,7 @@ proptest! {
     ) {
         let machines = befall(&steps, guarded, stopped);
         if machines.crashes == 0 {
-            prop_assert_eq!(machines.boots, 1, "the guest began anew without a crash");
+            prop_assert_eq!(machines.boots, 1, "the guest was restarted without a crash");
         }
     }
 }

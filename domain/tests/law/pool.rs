@@ -48,8 +48,8 @@ fn hosts_report_only_changes_and_one_report_per_pool_is_kept() {
     sees(&mut world, 1, 7);
     sees(&mut world, 2, 7);
     assert!(look(&mut world, 1, 90 * GIB));
-    assert!(look(&mut world, 2, 90 * GIB), "its own disk is known to nobody else");
-    assert!(!look(&mut world, 1, 90 * GIB) && !look(&mut world, 2, 89 * GIB), "that is no step");
+    assert!(look(&mut world, 2, 90 * GIB), "only this host can report its own disk");
+    assert!(!look(&mut world, 1, 90 * GIB) && !look(&mut world, 2, 89 * GIB), "the change is too small to report");
     assert!(look(&mut world, 2, 50 * GIB));
     let speaks = |world: &World, host| {
         world.state.hosts[&id(host)].space().unwrap().pools.contains_key(&pool)
@@ -116,7 +116,7 @@ fn full_pool_refuses_growth_and_keeps_existing_disks() {
         assert!(refused.message.contains(words), "{refused}");
     };
     volume(&mut world, 1, 900).unwrap();
-    assert_eq!(booked(&world), 900, "nobody knows yet how large it is");
+    assert_eq!(booked(&world), 900, "the pool's size is not known yet");
     let delete = VolumeCommand::Delete { volume: id(1), etag: None };
     world.admin(Command::Volume(delete)).unwrap();
     assert_eq!(booked(&world), 0);
@@ -132,7 +132,7 @@ fn full_pool_refuses_growth_and_keeps_existing_disks() {
     let place = Place { vm: id(3), instance: id(9), host: id(1) };
     world.node(Command::Instance(InstanceCommand::Place(vec![place]))).unwrap();
     assert_eq!((booked(&world), world.state.vms[&id(3)].pool), (160, Some(id(7))));
-    assert_eq!(world.state.used_on(id(1)).disk_mib, 0, "a pool takes nothing of its hosts");
+    assert_eq!(world.state.used_on(id(1)).disk_mib, 0, "disks in a pool use no host disk");
     assert_eq!(world.state.usage_of(&name("default")).disk_mib, 160 * GIB);
 
     overcommit(&mut world, 100);

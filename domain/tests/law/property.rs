@@ -374,7 +374,7 @@ fn reload(state: &State) -> State {
         assert_eq!(
             vm.spec == instance.spec,
             Arc::ptr_eq(&vm.spec, &instance.spec),
-            "they share what is equal"
+            "equal specs share one allocation"
         );
     }
     loaded
@@ -392,7 +392,7 @@ fn create(n: u128) -> Command {
 }
 
 #[test]
-fn a_retry_has_one_effect_and_the_same_answer() {
+fn retry_takes_effect_once_and_gets_the_same_reply() {
     let mut world = World::new();
     let first = world.requested(1, b"create vm1", None, create(1)).unwrap();
     // A retry generates new ids, but gets the first reply.

@@ -30,7 +30,7 @@ fn deleting(protocol: u32, runs: bool) -> World {
         see(&mut world, 1, Observed::Running, None);
     }
     let in_use = world.admin(delete(protocol >= 6)).unwrap_err();
-    assert_eq!(in_use.reason, Reason::ProviderInUse, "a VM that is wanted is never abandoned");
+    assert_eq!(in_use.reason, Reason::ProviderInUse, "only deleted VMs are abandoned");
     let delete = VmCommand::Delete { vm: id(1), etag: None, operation: id(9) };
     world.admin(Command::Vm(delete)).unwrap();
     world

@@ -101,7 +101,7 @@ fn backlog_of_one_project_does_not_delay_another() {
         }
         let project = ProjectCommand::Create { name: name("other") };
         world.admin(Command::Project(project)).unwrap();
-        let Command::Host(HostCommand::Grant(host)) = grant(1) else { panic!("a grant is one") };
+        let Command::Host(HostCommand::Grant(host)) = grant(1) else { panic!("expected a grant") };
         let capacity =
             Capacity { cpu_millicores: 9_000_000, memory_mib: 9_000_000, disk_mib: 9_000_000 };
         let host = HostCommand::Grant(Box::new(Grant { capacity, ..*host }));

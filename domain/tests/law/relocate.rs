@@ -161,7 +161,7 @@ fn disks_move_while_their_vm_runs() {
             let first = errand(&world).unwrap();
             assert!(!first.pivots && first.vm == Some(id(1)));
             copied(&mut world, of, first.to.copy, Copied::Partly(Progress::default()));
-            assert_eq!(errand(&world), None, "the host learns first that the copy may count");
+            assert_eq!(errand(&world), None, "the host must first learn that it may pivot");
             settle(&mut world);
             assert!(errand(&world).unwrap().pivots);
             // Only the host knows which copy is current, so the move cannot be cancelled.

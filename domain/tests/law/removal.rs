@@ -88,7 +88,7 @@ fn disks_are_removed_only_after_the_instance_is_released() {
 }
 
 #[test]
-fn hosts_take_turns_and_those_with_volumes_go_first() {
+fn removal_rotates_between_hosts_and_prefers_those_with_volume_support() {
     for (lacking, expected) in [(&[][..], &[1, 2][..]), (&[1], &[2]), (&[1, 2], &[1, 2])] {
         let mut world = deleting(6, true);
         for host in lacking {

@@ -296,7 +296,7 @@ fn refused_machine_is_replaced_by_another_type_or_zone() {
     // This zone now uses the next type, and the other zone still uses the first.
     place(&mut world, 1, ZONE);
     let second = world.state.instance_of(id(1)).unwrap().rental.clone().unwrap();
-    assert_eq!((&*second.machine, second.since > first.since), ("m2", true), "under a new key");
+    assert_eq!((&*second.machine, second.since > first.since), ("m2", true), "the key is new");
     create(&mut world, 2, renting(90_000)).unwrap();
     place(&mut world, 2, 12);
     assert_eq!(machine(&world.state, 2).as_deref(), Some("m1 0.01/h"));
@@ -355,7 +355,7 @@ fn machine_terminated_externally_is_replaced_only_on_request() {
         assert_eq!(row.as_ref().map(|row| row.phase), expected, "{failover:?}");
         let Some(row) = row else { continue };
         assert_eq!(world.state.next_action(&row), Action::Rest);
-        assert_eq!(world.state.rented_from(id(1)), Spend::default(), "nobody pays for it");
+        assert_eq!(world.state.rented_from(id(1)), Spend::default(), "the machine is no longer counted");
         // A start rents another machine, if the limits still allow it.
         world.admin(Command::Vm(VmCommand::Start { vm: id(1), operation: id(900) })).unwrap();
         for (vm_price_max, expected) in [(9_999, None), (10_000, Some("m1 0.01/h"))] {
@@ -365,7 +365,7 @@ fn machine_terminated_externally_is_replaced_only_on_request() {
         }
         let row = world.state.instance_of(id(1)).unwrap();
         assert_eq!(world.state.next_action(row), Action::Prepare);
-        assert!(row.rental.as_ref().unwrap().since > before.since, "under a new key");
+        assert!(row.rental.as_ref().unwrap().since > before.since, "the key is new");
     }
 }
 
@@ -497,7 +497,7 @@ fn account_is_unique_and_can_be_deleted_only_when_empty() {
         assert_eq!((twice.reason, &*twice.message), (Reason::NameTaken, why), "{url}");
     }
     let zone = &world.state.hosts[&id(ZONE)];
-    assert!(!zone.can(Capability::Migrate), "no VM moves there before its driver was heard");
+    assert!(!zone.can(Capability::Migrate), "a zone cannot migrate before its driver has reported");
     let alone = world.admin(Command::Host(HostCommand::Remove { host: id(ZONE) })).unwrap_err();
     assert_eq!(alone.reason, Reason::HostInUse);
     drive(&mut world);
@@ -514,5 +514,5 @@ fn account_is_unique_and_can_be_deleted_only_when_empty() {
     let left = (world.state.hosts.contains_key(&id(ZONE)), world.state.regions.len());
     assert_eq!(left, (false, 0));
     let offers = &world.state.projects[&name("default")].offers;
-    assert!(offers.providers.is_empty(), "another provider of that name is not offered yet");
+    assert!(offers.providers.is_empty(), "a new provider with this name must not be offered");
 }

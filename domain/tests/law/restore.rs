@@ -42,7 +42,7 @@ enum OldHost {
 }
 
 #[test]
-fn a_stray_is_given_up_only_for_an_instance_that_was_seen() {
+fn stray_is_orphaned_only_if_the_placed_instance_was_reported() {
     use OldHost::{ConfirmedDead, Lost, Nothing, Reported};
     use StrayAction::{Claim, Keep, SetAside};
     let strays = [Observed::Running, STOPPED, Observed::Ready, Observed::Arrived];

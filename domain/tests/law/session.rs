@@ -43,13 +43,13 @@ fn code_opens_one_session_before_it_expires() {
             ask(&mut world, VIEWER, SessionCommand::Invite { session: key(VIEWER, code) }),
             None
         );
-        assert!(!is_open(&world, code), "a code is no session");
+        assert!(!is_open(&world, code), "a code is not a session");
     }
     let unknown = Some(Reason::Unauthenticated);
     assert_eq!(open(&mut world, "one", Some("a")), None);
     assert!(is_open(&world, "one"));
     assert_eq!(open(&mut world, "two", Some("a")), unknown, "used");
-    assert_eq!(open(&mut world, "two", Some("one")), unknown, "a session is no code");
+    assert_eq!(open(&mut world, "two", Some("one")), unknown, "a session is not a code");
     world.tick(SESSION_CODE_MS);
     assert_eq!(open(&mut world, "two", Some("b")), unknown, "too old");
     assert!(!is_open(&world, "two"));
@@ -64,7 +64,7 @@ fn idle_session_expires() {
     let renew = || SessionCommand::Renew { session: key(VIEWER, "used") };
     let before = world.state.sessions.clone();
     assert_eq!(ask(&mut world, VIEWER, renew()), None);
-    assert_eq!(world.state.sessions, before, "too early to be written down");
+    assert_eq!(world.state.sessions, before, "an early renewal is not stored");
     world.tick(SESSION_STEP_MS + 1);
     assert_eq!(ask(&mut world, VIEWER, renew()), None);
     world.tick(SESSION_IDLE_MS - SESSION_STEP_MS);
@@ -91,9 +91,9 @@ fn session_belongs_to_one_credential_and_ends_with_it() {
         assert_eq!(open(&mut world, &format!("many-{n}"), None), None);
     }
     assert_eq!(world.state.sessions.len(), SESSIONS_OF_CREDENTIAL_MAX);
-    assert!(!is_open(&world, "one"), "the one that ends first goes");
+    assert!(!is_open(&world, "one"), "the session that expires first is evicted");
     world.admin(Command::Credential(CredentialCommand::Revoke { credential: id(VIEWER) })).unwrap();
     assert_eq!(open(&mut world, "late", None), Some(Reason::Unauthenticated));
     assert_eq!(ask(&mut world, 2, SessionCommand::Invite { session: key(2, "c") }), None);
-    assert_eq!(world.state.sessions.len(), 1, "nothing of it is left");
+    assert_eq!(world.state.sessions.len(), 1, "the revoked credential has no sessions");
 }

@@ -195,7 +195,7 @@ fn users_can_sign_out_only_themselves() {
 }
 
 #[test]
-fn an_emergency_lasts_an_hour_and_replaces_no_admin() {
+fn emergency_access_lasts_an_hour_and_does_not_count_as_an_admin() {
     let mut world = World::new();
     let emergency = Emergency {
         credential: id(100),

@@ -95,7 +95,7 @@ fn preempted_vm_is_rebuilt_or_fails_with_a_reason() {
     run(&mut world, 1, VmSpec { failover: Failover::Rebuild, ..spec(90_000) });
     let before = world.state.instance_of(id(1)).unwrap().rental.clone().unwrap();
     take_back(&mut world, 1, 900);
-    assert_eq!(machine(&world.state, 1), None, "nobody pays for it");
+    assert_eq!(machine(&world.state, 1), None, "the machine is no longer counted");
     let operation = &world.state.operations[&id(900)];
     let why = "provider cloud took its spot machine back; its disks are made anew from the image";
     assert_eq!((operation.kind, operation.message.as_str()), (Kind::Failover, why));

@@ -145,7 +145,7 @@ impl Stage {
             // The same host under another name.
             ["grant", n, new] => {
                 let Command::Host(HostCommand::Grant(row)) = grant(n.parse().unwrap()) else {
-                    panic!("a grant is one")
+                    panic!("expected a grant")
                 };
                 let row = Grant { name: name(new), ..*row };
                 return answer(self.world.node(Command::Host(HostCommand::Grant(Box::new(row)))));

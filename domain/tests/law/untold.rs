@@ -19,7 +19,7 @@ const SECOND: u64 = 1_000;
 
 /// A grant that gives host 1 enough capacity for all VMs.
 fn take_up() -> Command {
-    let Command::Host(HostCommand::Grant(mut grant)) = grant(1) else { panic!("it is no grant") };
+    let Command::Host(HostCommand::Grant(mut grant)) = grant(1) else { panic!("expected a grant") };
     grant.capacity =
         Capacity { cpu_millicores: 1_000_000, memory_mib: 1_000_000, disk_mib: 1_000_000 };
     Command::Host(HostCommand::Grant(grant))

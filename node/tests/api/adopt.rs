@@ -56,7 +56,7 @@ async fn foreign_vm_is_adopted_on_its_host() {
     assert_eq!(
         adopt(client, &request).await.unwrap(),
         outcome,
-        "whoever asks again is told the same"
+        "a retry gets the same response"
     );
     let vm = get(client, "legacy").await.unwrap();
     assert_eq!((&vm.id, &vm.macs, &*vm.phase), (&found.uuid, &found.macs, "running"));

@@ -85,7 +85,7 @@ impl Hook {
         match fault {
             Some(Fault::Fails) => StatusCode::SERVICE_UNAVAILABLE,
             // The panic drops the connection.
-            Some(Fault::AnswerLost) => panic!("the answer is lost"),
+            Some(Fault::AnswerLost) => panic!("injected fault: the response is lost"),
             Some(Fault::Holds) => {
                 tokio::time::sleep(Duration::from_secs(60)).await;
                 StatusCode::OK
@@ -110,7 +110,7 @@ fn receiver(name: &str, kind: ReceiverKind, url: String) -> Receiver {
 async fn until(what: &str, mut is_so: impl AsyncFnMut() -> bool) {
     let begun = Instant::now();
     while !is_so().await {
-        assert!(begun.elapsed() < PATIENCE, "{what} did not come");
+        assert!(begun.elapsed() < PATIENCE, "timed out waiting for {what}");
         tokio::time::sleep(Duration::from_millis(100)).await;
     }
 }
@@ -232,14 +232,14 @@ async fn a_stopped_guest_is_an_alert_in_alertmanager_until_it_runs_again() {
     assert_eq!((firing.len(), labels), (1, &expected), "{firing:?}");
     let annotations = serde_json::json!({"summary": "a database does not run", "value": "0"});
     assert_eq!(firing[0]["annotations"], annotations);
-    until("that it was told", async || {
+    until("the notification", async || {
         alerts(&client, "db-down").await.first().is_some_and(|alert| alert.told == "firing")
     })
     .await;
 
     act(&client, Kind::Start, "db", "").await.unwrap();
-    until("the end of the alert", async || alertmanager.firing().await.is_empty()).await;
-    until("that its end was told", async || {
+    until("the resolution", async || alertmanager.firing().await.is_empty()).await;
+    until("the notification of the resolution", async || {
         alerts(&client, "db-down").await.first().is_some_and(|alert| alert.told == "nothing")
     })
     .await;
@@ -307,7 +307,7 @@ pub async fn strike(tally: &Arc<Tally>) {
         delete_rule(&client, &rule).await;
         told(&rule, "nothing").await;
         assert_eq!(hook.heard(&rule), heard, "{fault:?}");
-        assert_eq!(well.heard(&rule), ["firing", "resolved"], "{fault:?}: told once");
+        assert_eq!(well.heard(&rule), ["firing", "resolved"], "{fault:?}: notified once");
         tally.note("notify", "tell".to_owned(), &format!("{fault:?}"));
     }
     assert_eq!(hook.0.lock().unwrap().struck, 3);
@@ -316,7 +316,7 @@ pub async fn strike(tally: &Arc<Tally>) {
     hook.0.lock().unwrap().held = false;
     hook.0.lock().unwrap().faults.insert("lost".to_owned(), Fault::Holds);
     set_rule(&client, "lost", always()).await;
-    until("the notice", async || hook.0.lock().unwrap().held).await;
+    until("the notification", async || hook.0.lock().unwrap().held).await;
     let leader = lab.leader().await;
     lab.cluster.stop_node(leader).await;
     told("lost", "firing").await;
@@ -324,6 +324,6 @@ pub async fn strike(tally: &Arc<Tally>) {
     told("lost", "nothing").await;
     assert_eq!(hook.heard("lost"), ["firing", "firing", "resolved"]);
     tally.note("notify", "tell".to_owned(), "leader lost");
-    assert_eq!(well.heard("lost"), ["firing", "resolved"], "the first leader did not come to it");
+    assert_eq!(well.heard("lost"), ["firing", "resolved"], "the first leader never notified it");
     lab.cluster.stop().await;
 }

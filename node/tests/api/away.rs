@@ -70,7 +70,7 @@ async fn a_node_that_is_stopped_for_a_while_is_not_fenced() {
     lab.cluster.leave_node(2, Leave::Node).await;
     tokio::time::sleep(3 * FENCED_AFTER).await;
     let row = host(&client, away).await;
-    assert!(!sent.exists(), "its power was cut: {row:?}");
+    assert!(!sent.exists(), "the host was fenced: {row:?}");
     assert_eq!(row.status, "ready");
     assert!((60_000..140_000).contains(&row.away_ms), "{row:?}");
     assert_eq!(get(&client, &web).await.unwrap().phase, "running");
@@ -90,7 +90,7 @@ async fn a_node_that_is_stopped_for_a_while_is_not_fenced() {
     lab.cluster.stop_node(2).await;
     let begun = Instant::now();
     while !sent.exists() {
-        assert!(begun.elapsed() < PATIENCE, "the agent was not sent");
+        assert!(begun.elapsed() < PATIENCE, "the fencing agent did not run");
         tokio::time::sleep(Duration::from_millis(100)).await;
     }
     lab.cluster.stop().await;
@@ -132,7 +132,7 @@ async fn reboot_of_a_machine_shuts_down_and_restarts_its_guests() {
         .map(|seen| seen.observed)
         .collect();
     instances.retain(|observed| *observed != Observed::Stopped(Ended::Killed));
-    assert_eq!(instances, [Observed::Stopped(Ended::Shutdown); 3], "not all were asked");
+    assert_eq!(instances, [Observed::Stopped(Ended::Shutdown); 3], "not all guests were shut down");
 
     lab.cluster.start_node(0).await.unwrap();
     for (name, phase) in

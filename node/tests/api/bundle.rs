@@ -70,7 +70,7 @@ async fn a_bundle_has_everything_but_secrets() {
     assert!(told.text.contains("line "), "{}", told.text);
 
     write(&parts, &file("bundle")).unwrap();
-    assert!(write(&parts, &file("bundle")).is_err(), "what was there was overwritten");
+    assert!(write(&parts, &file("bundle")).is_err(), "an existing file was overwritten");
     let packed = std::fs::File::open(file("bundle")).unwrap();
     let mut archive = tar::Archive::new(zstd::Decoder::new(packed).unwrap());
     assert_eq!(archive.entries().unwrap().count(), parts.len());

@@ -40,13 +40,13 @@ async fn release(client: &Client, lock: &str, fence: u64) -> Change {
 
 async fn outcome(changes: &Changes, change: Change) -> v1::Outcome {
     let answer = changes.make(change).await.unwrap();
-    let Answer::Outcome(outcome) = answer else { panic!("{answer:?} is no outcome") };
+    let Answer::Outcome(outcome) = answer else { panic!("{answer:?} is not an outcome") };
     outcome
 }
 
 async fn lock(changes: &Changes, change: Change) -> v1::AcquireLockResponse {
     let answer = changes.make(change).await.unwrap();
-    let Answer::Lock(granted) = answer else { panic!("{answer:?} is no lock") };
+    let Answer::Lock(granted) = answer else { panic!("{answer:?} is not a lock") };
     granted
 }
 
@@ -69,7 +69,7 @@ async fn streamed_change_behaves_like_its_unary_call() {
 
     let asked = create(&client, "web", 1).await;
     let made = outcome(&changes, asked.clone()).await;
-    assert_eq!(outcome(&changes, asked.clone()).await, made, "the same request, the same answer");
+    assert_eq!(outcome(&changes, asked.clone()).await, made, "a retry gets the same response");
     done(&client, &made).await;
     assert_eq!(get(&client, "web").await.unwrap().id, made.object);
     let mut other = asked;

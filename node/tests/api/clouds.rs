@@ -141,7 +141,7 @@ async fn vm_gets_a_rented_machine_when_no_local_host_fits() {
     for (line, code, said) in table {
         shell.check(line, code, said).await;
     }
-    assert_eq!(cloud.billed().len(), 0, "nothing was to be rented yet");
+    assert_eq!(cloud.billed().len(), 0, "a machine was rented too early");
 
     shell.check("vm create web --image tiny --rent 0.05/h", 0, "").await;
     let rented = cloud.billed();
@@ -190,7 +190,7 @@ async fn vm_gets_a_rented_machine_when_no_local_host_fits() {
     }
 
     shell.check("vm delete web --yes", 0, "").await;
-    assert_eq!(cloud.billed().len(), 0, "what nobody wants costs nothing");
+    assert_eq!(cloud.billed().len(), 0, "the deleted VM's machine is still billed");
     // A leftover machine blocks the deletion of the provider, because nothing would delete it afterwards.
     let key = Key { since: domain::Fence::new(1, 1), ..rented[0].key.unwrap() };
     let (id, state) = ("m-99".to_owned(), State::Running);
@@ -238,7 +238,7 @@ async fn existing_cloud_machine_is_adopted() {
     until("prices", async || shell.run("provider offers cloud").await.1.contains("small-1")).await;
     until("a driver", async || shell.run(&format!("host foreign {zone}")).await.0 == 0).await;
     let adopts = async || !shell.run("provider get cloud").await.1.contains("tpm, adopt");
-    until("what the driver can do", adopts).await;
+    until("the driver's capabilities", adopts).await;
     let table = [
         ("host foreign ZONE", 0, "0.024/h"),
         ("host foreign ZONE -o wide", 0, "0197f6a0-0000-7000-8000-000000000001"),
@@ -274,7 +274,7 @@ async fn existing_cloud_machine_is_adopted() {
     }
     let machine = cloud.machine("m-1").await.unwrap();
     assert_eq!((machine.name.as_str(), machine.machine.as_str()), ("Old_Web", "small-1"));
-    assert_eq!(cloud.billed().len(), 3, "none was made, and none has ended");
+    assert_eq!(cloud.billed().len(), 3, "a machine was created or terminated");
     shell.check("vm delete web --yes", 0, "").await;
     let left: Vec<_> = cloud.billed().into_iter().map(|machine| machine.id).collect();
     assert_eq!(left, ["m-2", "m-3"]);

@@ -55,7 +55,7 @@ async fn one_refusal_does_not_close_a_provider() {
         assert_eq!(done(&client, change).await.status, "done");
     }
     assert_eq!((cloud.planted().len(), cloud.billed().len()), (0, 1));
-    assert_eq!(row(), before, "it was never closed");
+    assert_eq!(row(), before, "the provider was closed");
     lab.cluster.stop().await;
 }
 

@@ -81,7 +81,7 @@ async fn unreachable_nodes_are_skipped_quickly_and_reported() {
     let last = client_of(&[&all[1], &all[2]]);
     let begun = Instant::now();
     while last.find(PATIENCE).await.unwrap().has_leader {
-        assert!(begun.elapsed() < 4 * PATIENCE, "it still believes in a leader");
+        assert!(begun.elapsed() < 4 * PATIENCE, "the node still reports a leader");
         tokio::time::sleep(Duration::from_millis(200)).await;
     }
     assert!(!cluster(&last, true).await.from_leader);

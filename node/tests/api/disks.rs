@@ -152,7 +152,7 @@ async fn a_volume_outlives_its_vm_and_a_clone_its_origin() {
     is_done(client, move_volume(client, "web", "shared").await).await;
     let found = volume(client, "web").await.unwrap();
     assert_eq!((&*found.state, &*found.host, &*found.pool), ("available", "", "shared"));
-    until("hosts tell how full the pool is", async || {
+    until("hosts report the pool's free space", async || {
         let pool = v1::GetPoolRequest { pool: "shared".to_owned(), freshness: None };
         let pool = call!(client, PoolsClient<_>, get_pool, pool).unwrap();
         assert_eq!((pool.hosts.len(), pool.booked_mib, pool.namesakes.len()), (2, 1, 0));
@@ -196,6 +196,6 @@ async fn guest_pauses_on_a_full_disk_and_resumes_when_space_is_free() {
     })
     .await;
     simulator.fill(false);
-    until("the guest goes on", async || get(client, "web").await.unwrap().phase == "running").await;
+    until("the guest resumes", async || get(client, "web").await.unwrap().phase == "running").await;
     lab.cluster.stop().await;
 }

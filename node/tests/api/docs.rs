@@ -97,7 +97,7 @@ async fn shell_examples_in_the_docs_work() {
         lab.cluster.stop().await;
     }
     println!("{ran} blocks ran");
-    assert!(ran >= 3, "the pages have lost their examples");
+    assert!(ran >= 3, "the pages have too few examples");
 }
 
 /// Appends `--help` to each documented command, which fails if a subcommand or option is unknown.
@@ -132,7 +132,7 @@ async fn the_readme_works_in_a_fresh_shell() {
     const PATIENCE: Duration = Duration::from_secs(120);
     let page = std::fs::read_to_string(root().join("README.md")).unwrap();
     let blocks = blocks(&page, "console");
-    let [first, second, ..] = blocks.as_slice() else { panic!("README has lost its first steps") };
+    let [first, second, ..] = blocks.as_slice() else { panic!("README has no first steps") };
     let first = typed(first, "$ ");
     let ["cargo build", start] = first.as_slice() else { panic!("README starts with {first:?}") };
 

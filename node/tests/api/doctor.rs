@@ -122,12 +122,12 @@ async fn healthy_machine_passes_all_checks() {
         }
     };
     check(machine.examine().await, Verdict::Skipped);
-    assert!(!machine.data().exists(), "it has changed something");
+    assert!(!machine.data().exists(), "the doctor created the data directory");
     machine.begin().await;
     let left = |at: &Path| std::fs::read_dir(at).unwrap().count();
     let before = left(&machine.data());
     check(machine.examine().await, Verdict::Good);
-    assert_eq!(left(&machine.data()), before, "it has left something");
+    assert_eq!(left(&machine.data()), before, "the doctor left a file behind");
 }
 
 /// A fault to inject, the check that finds it, its result, and parts of its finding and remedy.

@@ -78,7 +78,7 @@ impl Trial {
 
 /// Gives each trial a host of its own.
 fn housed(trials: Vec<Trial>) -> Vec<Trial> {
-    assert!(trials.len() <= REFUGES.start, "{} trials have no host each", trials.len());
+    assert!(trials.len() <= REFUGES.start, "too few hosts for {} trials", trials.len());
     trials.into_iter().enumerate().map(|(number, trial)| Trial { number, ..trial }).collect()
 }
 
@@ -121,7 +121,7 @@ pub async fn strike(tally: &Arc<Tally>) {
             [Fault::None, Fault::Fails, Fault::AnswerLost, Fault::Twice, Fault::Panics];
         let undos = if *kind == Kind::Restore { &UNDOS[..] } else { &UNDOS[..1] };
         undos.iter().map(|undo| {
-            let way = format!("called off, {undo:?}");
+            let way = format!("cancelled, {undo:?}");
             Trial { undo: *undo, ..Trial::new(*kind, *at, Fault::Holds, &way) }
         })
     });
@@ -260,7 +260,7 @@ impl Drains {
     /// Waits for the VM's child operations to end, and returns whether one of them moved it.
     async fn has_moved(&self, operation: &str, vm: &str) -> bool {
         let mut parts = Vec::new();
-        until("the end of its parts", async || {
+        until("the child operations end", async || {
             parts = self.parts_of(operation, vm).await;
             parts.iter().all(|part| part.done)
         })
@@ -273,7 +273,7 @@ impl Drains {
         let (home, what) = (trial.host(), trial.what());
         let ended = self.stage.client.wait(&before.operation, PATIENCE, |_| ()).await.unwrap();
         let what = format!("{what}, {}", ended.status);
-        let off = trial.way.starts_with("called off");
+        let off = trial.way.starts_with("cancelled");
         match (trial.kind, ended.status.as_str()) {
             (_, "done") => {}
             (_, "rolled_back") if off => {}
@@ -318,9 +318,9 @@ impl Drains {
                 self.stage.await_vm(&vm, part.picture, |host| host == place, &trial.what()).await;
             }
         }
-        assert!(stayed > 0, "{}: stuck, but all have come", trial.what());
+        assert!(stayed > 0, "{}: stuck, but all VMs have returned", trial.what());
         // A restore skips a VM whose old instance is still being removed, so it may take several.
-        until("the VMs at home", async || {
+        until("the VMs return", async || {
             let again = schedule(client, &trial.host(), "restore").await;
             let ended = client.wait(&again.operation, PATIENCE, |_| ()).await.unwrap();
             assert_eq!(ended.status, "done", "{} again: {}", trial.what(), ended.message);
@@ -347,7 +347,7 @@ impl Drains {
     /// Checks that a restore was cancelled in time for some VM, and each kind too late for some VM.
     fn assert_called_off(&self) {
         let off = self.off.lock().unwrap();
-        println!("called off, by whether the VM had moved: {off:?}");
+        println!("cancelled, by whether the VM had moved: {off:?}");
         assert!(off.contains_key(&("restore", false)), "{off:?}");
         for kind in WHOLES {
             assert!(off.contains_key(&(kind.as_str(), true)), "{off:?}");

@@ -59,7 +59,7 @@ async fn invalid_requests_get_specific_errors() {
     // Other nodes learn of the revocation a moment later, but a change is checked when it is applied, so none succeeds.
     for _ in 0..50 {
         match create(&gone, "web", spec()).await {
-            Ok(_) => panic!("a revoked credential was believed"),
+            Ok(_) => panic!("a revoked credential was accepted"),
             Err(error) => last = error.to_string(),
         }
     }
@@ -238,7 +238,7 @@ async fn until_gone(client: client::Client, since: u64) -> Vec<(u64, Vec<String>
 
 /// Two watches from the same revision get the same events, even if the VM is deleted before the second starts.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_watch_that_comes_late_misses_nothing() {
+async fn late_watch_gets_the_same_events() {
     const PATIENCE: Duration = Duration::from_secs(60);
     let lab = Lab::start(1, 1, 0).await;
     lab.image("tiny").await;
@@ -257,7 +257,7 @@ async fn a_watch_that_comes_late_misses_nothing() {
     let live = tokio::time::timeout(PATIENCE, live).await.unwrap().unwrap();
     let late = tokio::time::timeout(PATIENCE, until_gone(lab.client(), made.revision));
     assert_eq!(late.await.unwrap(), live);
-    assert!(live.len() > 2, "too little happens to it: {live:?}");
+    assert!(live.len() > 2, "too few events: {live:?}");
     lab.cluster.stop().await;
 }
 
@@ -281,7 +281,7 @@ async fn watches_end_with_their_credential_and_miss_nothing() {
         loop {
             match watch.next().await {
                 Ok(event) => {
-                    assert!(event.revision > last, "back in time: {} after {last}", event.revision);
+                    assert!(event.revision > last, "out of order: {} after {last}", event.revision);
                     last = event.revision;
                     for vm in event.changes.into_iter().filter_map(|change| change.vm) {
                         tell.send((vm.name, vm.phase)).unwrap();
@@ -356,6 +356,6 @@ async fn guessed_tokens_are_not_proposed() {
         assert_eq!(reason(joined.await).0, "TOKEN_UNKNOWN");
     }
     let written = entries() - before;
-    assert!(written < GUESSES, "{GUESSES} guesses made {written} entries of the log");
+    assert!(written < GUESSES, "{GUESSES} guesses wrote {written} log entries");
     lab.cluster.stop().await;
 }

@@ -66,10 +66,10 @@ impl Caller {
         assert_eq!(found.len(), expected.len(), "{what}");
         for (found, expected) in found.iter().zip(&expected) {
             let same = is_same((real, found), (missing, expected));
-            assert!(same, "{what}: {found:?}, but of what does not exist {expected:?}");
+            assert!(same, "{what}: {found:?}, but a missing object gets {expected:?}");
             let text = real.without_echo(found);
             let told: Vec<_> = secrets.iter().filter(|secret| text.contains(**secret)).collect();
-            assert!(told.is_empty(), "{what} tells {told:?}: {text}");
+            assert!(told.is_empty(), "{what} leaks {told:?}: {text}");
         }
         found.len()
     }
@@ -222,7 +222,7 @@ async fn no_call_reveals_objects_of_another_project() {
     let tried = stream::iter(all)
         .map(|(method, caller, pair)| caller.finds_nothing(&lab, method, pair, &secrets));
     let count: usize = tried.buffer_unordered(16).collect::<Vec<_>>().await.into_iter().sum();
-    println!("{count} answers to {} calls give nothing away", methods.len());
+    println!("{count} responses to {} calls leak nothing", methods.len());
     requests_reach_their_objects(&lab, &methods, &pairs[0]).await;
     watch_tells_nothing(&lab, &callers[0], &secrets).await;
     for path in ["/metrics", "/v1/prometheus/sd?of=vms"] {

@@ -405,7 +405,7 @@ impl Lesser {
         };
         match call.by_grpc(who, message).await {
             Answer::Refused { code, .. } => code == i64::from(i32::from(expected)),
-            Answer::Done(answer) => panic!("{name} serves whom it must not: {answer}"),
+            Answer::Done(answer) => panic!("{name} accepted an unauthorized caller: {answer}"),
         }
     }
 }
@@ -474,9 +474,9 @@ async fn every_call_has_the_same_response_over_grpc_and_rest() {
         .collect();
     assert!(missing.is_empty(), "not compared: {missing:?}");
     let served: Vec<_> = called.difference(&refused).collect();
-    assert!(served.is_empty(), "not refused to who may not: {served:?}");
+    assert!(served.is_empty(), "unauthorized callers were not refused: {served:?}");
     watch_both(&lab, &client).await;
-    println!("{} calls of {} methods answered alike", calls().len(), called.len());
+    println!("{} calls of {} methods had equal responses", calls().len(), called.len());
     lab.cluster.stop().await;
 }
 
@@ -488,7 +488,7 @@ async fn watch_both(lab: &Lab, client: &Client) {
     // The body is an unterminated JSON array.
     let by_rest: Vec<Value> =
         serde_json::from_str(&format!("{}]", body.as_str().unwrap())).unwrap();
-    assert!(by_rest.len() >= 2, "a project came and went: {body}");
+    assert!(by_rest.len() >= 2, "a project was created and deleted: {body}");
     let since_revision = FIRST.parse().unwrap();
     let kinds = vec!["project".to_owned()];
     let request = v1::WatchRequest { since_revision, kinds, ..Default::default() };

@@ -68,7 +68,7 @@ pub async fn failover_of(client: &Client, vm: &str) -> Option<v1::Operation> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn vms_of_a_lost_host_do_as_their_specs_say() {
+async fn vms_of_a_lost_host_follow_their_failover_policy() {
     let mut lab = Lab::start(3, 3, 0).await;
     lab.await_voters(3).await;
     lab.image("tiny").await;
@@ -168,7 +168,7 @@ async fn refused_host_is_retried_with_a_backoff() {
     let count = entries(&lab).await - before;
     // The leader writes one entry per second. Without the backoff there were a hundred per second.
     assert!(count < 25, "{count} entries in {LOOK:?}");
-    assert_eq!(host(&lab.client(), "host-0001").await.id, known, "it was given");
+    assert_eq!(host(&lab.client(), "host-0001").await.id, known, "the host's id was replaced");
     // The cluster's status gives the reason.
     let begun = Instant::now();
     let client = lab.client();
@@ -181,7 +181,7 @@ async fn refused_host_is_retried_with_a_backoff() {
             assert!(why.contains("exists already") && why.contains("node n1 controls"), "{why}");
             break;
         }
-        assert!(begun.elapsed() < PATIENCE, "nobody says that it is not driven");
+        assert!(begun.elapsed() < PATIENCE, "the status does not list the refused host");
         tokio::time::sleep(Duration::from_millis(200)).await;
     }
     lab.cluster.stop().await;

@@ -66,16 +66,16 @@ fn dependencies_respect_layers_and_library_limits() {
     let mut seen = 0;
     for package in metadata["packages"].as_array().unwrap() {
         let name = package["name"].as_str().unwrap();
-        let floor = floors.get(name).unwrap_or_else(|| panic!("{name} has no floor"));
+        let floor = floors.get(name).unwrap_or_else(|| panic!("{name} has no layer"));
         for dependency in package["dependencies"].as_array().unwrap() {
             if dependency["kind"] == "dev" {
                 continue;
             }
             let used = dependency["name"].as_str().unwrap();
             if let Some(below) = floors.get(used) {
-                assert!(below <= floor, "{name} may not use {used}: imports go down only");
+                assert!(below <= floor, "{name} may not use {used}, which is in a higher layer");
                 let domain = name == "novacron-domain";
-                assert!(!domain, "the law uses nobody");
+                assert!(!domain, "novacron-domain may not use other crates of the workspace");
             }
             if let Some((_, allowed)) = WALLS.iter().find(|(library, _)| *library == used) {
                 assert!(allowed.contains(&name), "{name} may not use {used}");

@@ -78,7 +78,7 @@ async fn await_holders(client: &Client, name: &str, count: usize) -> Vec<String>
         if holders.len() >= count {
             return holders;
         }
-        assert!(begun.elapsed() < PATIENCE, "{name} is held by {holders:?} alone");
+        assert!(begun.elapsed() < PATIENCE, "only {holders:?} hold {name}");
         tokio::time::sleep(Duration::from_millis(100)).await;
     }
 }
@@ -165,7 +165,7 @@ async fn upload_that_differs_from_its_description_is_refused() {
         assert!(error.to_string().contains(word), "{error}");
     }
     let left = std::fs::read_dir(lab.directory().join("n1/images")).unwrap().count();
-    assert_eq!(left, 0, "something was left of what was refused");
+    assert_eq!(left, 0, "a refused upload left a file behind");
     for holder in ["", "nobody", "n1"] {
         let error = make(&admin, "unheld", &file, holder).await.unwrap_err();
         assert_eq!(error.code(), Some(Code::InvalidArgument), "{error}");
@@ -219,7 +219,7 @@ async fn checksum_alone_gives_no_access_to_a_file_of_another_project() {
     refused(&red).await;
     // A caller that uploaded the file may use it. So may its whole project, once that has an image with the file.
     assert_eq!(at(0, &red).upload(std::slice::from_ref(&file), |_| ()).await.unwrap(), holder);
-    assert_eq!(std::fs::metadata(&copy).unwrap().ino(), inode, "disks rest on the first copy");
+    assert_eq!(std::fs::metadata(&copy).unwrap().ino(), inode, "the backing file was replaced");
     refused(&colleague).await;
     make(&at(1, &red), "disk", &file, &holder).await.unwrap();
     make(&at(1, &colleague), "again", &file, &holder).await.unwrap();

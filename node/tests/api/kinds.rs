@@ -136,7 +136,7 @@ pub async fn act(client: &Client, kind: Kind, vm: &str, to: &str) -> Result<v1::
         | Kind::Notify
         | Kind::Batch
         | Kind::Move => {
-            panic!("nobody asks for a {kind:?} of a VM")
+            panic!("{kind:?} is not an operation that users request for one VM")
         }
     };
     client.note(outcome.as_ref().map(|outcome| outcome.revision).unwrap_or_default());
@@ -229,7 +229,7 @@ impl Kinds {
         }
         let undone = self.undone.lock().unwrap();
         for (case, _) in steps.iter().filter(|(case, _)| undoable(case.kind)) {
-            assert!(undone.contains(case.name()), "{} was never called off", case.name());
+            assert!(undone.contains(case.name()), "{} was never rolled back", case.name());
         }
     }
 }
@@ -252,7 +252,7 @@ async fn every_operation_completes_or_rolls_back_under_faults() {
     // A batch only runs child operations, and disk copies bypass the script.
     let of_vms = |kind: &Kind| !matches!(kind, Kind::Batch | Kind::Move);
     for kind in Kind::ALL.into_iter().filter(of_vms) {
-        assert!(kinds.contains(kind.as_str()), "{kind:?} was never struck");
+        assert!(kinds.contains(kind.as_str()), "no fault was injected into {kind:?}");
     }
 }
 
@@ -279,7 +279,7 @@ async fn of_vms(tally: &Arc<Tally>) {
     let mut steps = Vec::new();
     for case in CASES {
         let calls = kinds.calls(case).await;
-        assert!(!calls.is_empty(), "{:?} has nothing done", case.kind);
+        assert!(!calls.is_empty(), "{:?} makes no driver calls", case.kind);
         println!("{}: {calls:?}", case.name());
         steps.extend((0..calls.len()).map(|at| (case, at)));
     }
@@ -316,7 +316,7 @@ async fn of_vms(tally: &Arc<Tally>) {
     .await;
     kinds.stage.script.release();
     all(trials, async |(trial, undo)| {
-        now.check(&trial, &format!("called off, {undo:?}")).await;
+        now.check(&trial, &format!("cancelled, {undo:?}")).await;
     })
     .await;
 

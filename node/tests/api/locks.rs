@@ -78,7 +78,7 @@ async fn owner_of_an_expired_lock_cannot_write() {
     assert!(resource.write(second.fence));
 
     // The first owner wakes up, still believing that it holds the lock.
-    assert!(!resource.write(first.fence), "a late write came through");
+    assert!(!resource.write(first.fence), "a stale write was accepted");
     assert_eq!(held(&client, first.fence, true).await.unwrap_err().reason(), "FENCED");
     assert!(resource.write(second.fence));
 

@@ -1,6 +1,6 @@
 //! End-to-end tests of a cluster through its API and CLI, and checks of the code's structure and of the documentation.
-#![allow(clippy::unwrap_used, clippy::panic, reason = "a test that cannot go on fails")]
-#![allow(clippy::print_stdout, reason = "figures for the reader of a test's output")]
+#![allow(clippy::unwrap_used, clippy::panic, reason = "a panic fails the test")]
+#![allow(clippy::print_stdout, reason = "tests print their measurements")]
 
 mod adopt;
 mod alerts;

@@ -37,7 +37,7 @@ fn read(text: &str) -> Scraped {
         if let Some(kind) = line.strip_prefix("# TYPE ") {
             let (name, kind) = kind.split_once(' ').unwrap();
             let twice = scraped.kinds.insert(name.to_owned(), kind.to_owned());
-            assert!(twice.is_none(), "{name} is told twice");
+            assert!(twice.is_none(), "{name} is declared twice");
         } else if !line.starts_with('#') {
             let (name, labels) = match line.split_once('{') {
                 Some((name, rest)) => (name, rest.rsplit_once('}').unwrap().0),
@@ -113,7 +113,7 @@ async fn scraped_metrics_match_the_inventory() {
     }
     let missing: Vec<_> =
         inventory.keys().filter(|name| !seen.contains(*name) && !SELDOM.contains(name)).collect();
-    assert!(missing.is_empty(), "nobody tells {missing:?}");
+    assert!(missing.is_empty(), "no node exports {missing:?}");
     for needle in [
         r#"vm_operations_total{service="vm-operations",operation="create",status="done"}"#,
         r#"migration_duration_seconds_count{source_provider="simulator",dest_provider="simulator"}"#,
@@ -125,7 +125,7 @@ async fn scraped_metrics_match_the_inventory() {
         let values = texts.iter().flat_map(|text| text.lines());
         let values =
             values.filter_map(|line| line.strip_prefix(needle)?.trim().parse::<f64>().ok());
-        assert!(values.sum::<f64>() > 0.0, "nobody tells {needle}");
+        assert!(values.sum::<f64>() > 0.0, "no node exports {needle}");
     }
     lab.cluster.stop().await;
 }
@@ -184,7 +184,7 @@ fn has_prometheus() -> bool {
             .status()
             .is_ok()
     });
-    assert!(found || std::env::var_os("REQUIRE_REAL_VMS").is_none(), "there is no prometheus");
+    assert!(found || std::env::var_os("REQUIRE_REAL_VMS").is_none(), "prometheus is not installed");
     if !found {
         println!("SKIPPED a real Prometheus: it is not installed");
     }
@@ -236,7 +236,7 @@ fn rules_and_dashboards_use_only_existing_metrics() {
             let family =
                 ["_bucket", "_sum", "_count"].iter().find_map(|end| name.strip_suffix(end));
             let is = known.contains(name) || family.is_some_and(|family| known.contains(family));
-            assert!(is, "{name} is asked for, and nobody measures it");
+            assert!(is, "{name} is queried, but no such metric exists");
         }
     }
 }

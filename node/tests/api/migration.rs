@@ -197,7 +197,7 @@ async fn drain_moves_every_vm_that_can_migrate() {
     }
     let name = "host-0001";
     let before = host(&client, name).await.vms;
-    assert!(before >= 3, "only {before} VMs came to it");
+    assert!(before >= 3, "only {before} VMs were placed on the host");
     let mut residents = Vec::new();
     for n in 0..12 {
         let vm = get(&client, &format!("vm{n}")).await.unwrap();

@@ -43,14 +43,14 @@ async fn whole_series(client: &Client, vm: &str) -> v1::Series {
         if series.silent.is_empty() {
             return series;
         }
-        assert!(begun.elapsed() < PATIENCE, "{:?} do not answer", series.silent);
+        assert!(begun.elapsed() < PATIENCE, "{:?} do not respond", series.silent);
     }
 }
 
 async fn until(what: &str, mut is_so: impl AsyncFnMut() -> bool) {
     let begun = Instant::now();
     while !is_so().await {
-        assert!(begun.elapsed() < PATIENCE, "{what} did not come");
+        assert!(begun.elapsed() < PATIENCE, "timed out waiting for {what}");
         tokio::time::sleep(Duration::from_millis(200)).await;
     }
 }
@@ -78,7 +78,7 @@ async fn every_node_serves_the_usage_of_vms_and_hosts() {
         let mut access = lab.cluster.access.clone();
         access.endpoints = vec![endpoint.clone()];
         let one = client(&access);
-        until("the same through each node", async || {
+        until("the VM's usage through each node", async || {
             let found = use_of_vms(&one).await;
             if !found.silent.is_empty() {
                 return false;
@@ -90,7 +90,7 @@ async fn every_node_serves_the_usage_of_vms_and_hosts() {
             true
         })
         .await;
-        until("its host through each node", async || {
+        until("the host's usage through each node", async || {
             let hosts = use_of_hosts(&one).await;
             let is_told = hosts.uses.iter().any(|host| host.name == first);
             assert!(is_told || !hosts.silent.is_empty(), "{hosts:?}");
@@ -108,15 +108,15 @@ async fn every_node_serves_the_usage_of_vms_and_hosts() {
     let to = (1..=3).map(|number| format!("host-{number:04}")).find(|host| *host != first);
     let moved = act(&all, Kind::Migrate, "web", &to.clone().unwrap()).await.unwrap();
     assert_eq!(done(&all, &moved).await.status, "done");
-    until("a sample there", async || {
+    until("a sample from the target", async || {
         let uses = use_of_vms(&all).await.uses;
         uses.iter().any(|row| Some(&row.host) == to.as_ref() && row.sample.is_some())
     })
     .await;
     let both = whole_series(&all, "web").await;
-    assert!(both.samples.iter().any(|sample| sample.at == past), "its past is told too");
+    assert!(both.samples.iter().any(|sample| sample.at == past), "the earlier samples are missing");
     let times: Vec<u64> = both.samples.iter().map(|sample| sample.at).collect();
-    assert!(times.is_sorted_by(|one, other| one < other), "each time once: {times:?}");
+    assert!(times.is_sorted_by(|one, other| one < other), "times repeat or are unsorted: {times:?}");
     assert!(both.samples.last().unwrap().at > past);
 
     // The response names an unreachable node.
@@ -126,7 +126,7 @@ async fn every_node_serves_the_usage_of_vms_and_hosts() {
     let mut access = lab.cluster.access.clone();
     access.endpoints.remove(lost);
     let others = client(&access);
-    until("that it is missed", async || {
+    until("the node to be listed as unreachable", async || {
         series(&others, "web").await.silent == [format!("n{}", lost + 1)]
     })
     .await;

@@ -115,12 +115,12 @@ async fn disks_and_guests_of_another_cluster_are_kept() {
     let client = lab.client();
     restart(&mut lab, &machines, |machine| machine.at = old.path().to_owned()).await;
     await_host(&client, "host-0001", |host| host.status == "lost").await;
-    assert_eq!(executed(old.path(), vm), (1, true), "its guest was touched");
+    assert_eq!(executed(old.path(), vm), (1, true), "the guest was stopped or restarted");
 
     // An admin assigns the disks to this cluster.
     let driver = machines.lock().unwrap().driver.clone().unwrap();
     let Ownership::Marked(owner) = driver.inventory().await.unwrap().ownership else {
-        panic!("nobody owns it")
+        panic!("the disks have no owner")
     };
     let cluster = lab.cluster.access.server_name.clone();
     assert!(!cluster.contains(&owner.cluster.to_string()), "{cluster}");
@@ -129,7 +129,7 @@ async fn disks_and_guests_of_another_cluster_are_kept() {
     await_host(&client, "host-0001", |host| host.status == "ready").await;
     // Longer than it takes the node to check all instances on the host.
     tokio::time::sleep(Duration::from_secs(2)).await;
-    assert_eq!(executed(old.path(), vm), (1, true), "its guest was touched");
+    assert_eq!(executed(old.path(), vm), (1, true), "the guest was stopped or restarted");
     let found = orphans(&client, "host-0001").await;
     let [orphan] = found.as_slice() else { panic!("{found:?}") };
     assert_eq!((&*orphan.vm, &*orphan.name, orphan.running), (&*vm.to_string(), "web", true));
@@ -154,7 +154,7 @@ async fn host_is_refused_unless_it_has_its_own_disks() {
     restart(&mut lab, &machines, |machine| machine.at = empty.path().to_owned()).await;
     await_host(&client, "host-0001", |host| host.status == "lost").await;
     assert_eq!(get(&client, "web").await.unwrap().phase, "unknown");
-    assert_eq!(executed(empty.path(), vm), (0, false), "it was made anew");
+    assert_eq!(executed(empty.path(), vm), (0, false), "the VM was recreated");
     restart(&mut lab, &machines, |machine| machine.at = disks.path().to_owned()).await;
     await_host(&client, "host-0001", |host| host.status == "ready").await;
     assert_eq!(executed(disks.path(), vm), (1, true));

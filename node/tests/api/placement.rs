@@ -73,7 +73,7 @@ async fn plan_predicts_placements_and_updates() {
     let expected =
         ["db1 create host-0001", "db2 create host-0003", &format!("db3 create {nowhere}")];
     assert_eq!(planned, expected);
-    assert_eq!(get(&client, "db1").await.unwrap_err().reason(), "NOT_FOUND", "it changes nothing");
+    assert_eq!(get(&client, "db1").await.unwrap_err().reason(), "NOT_FOUND", "a plan changes nothing");
 
     for (name, spec) in wanted().into_iter().take(2) {
         let outcome = create(&client, name, spec).await.unwrap();

@@ -113,18 +113,18 @@ async fn ask(stage: &Stage, number: usize, at: usize, fault: Fault) -> Trial {
 }
 
 async fn await_struck(stage: &Stage, trial: &Trial) {
-    until("the question", async || stage.script.struck(&trial.host).is_some()).await;
+    until("the call with the fault", async || stage.script.struck(&trial.host).is_some()).await;
 }
 
 fn note(stage: &Stage, trial: &Trial, way: &str) {
-    let call = stage.script.struck(&trial.host).expect("it was asked so often");
+    let call = stage.script.struck(&trial.host).expect("the call with the fault was made");
     stage.tally.note("probe", format!("{call}-{}", trial.at + 1), way);
 }
 
 /// Checks that the probe is done, or that it is stuck with a reason and succeeds when retried.
 async fn check(stage: &Stage, trial: &Trial) {
     let Trial { host, at, fault, operation } = trial;
-    let what = format!("probe of {host} at question {at} {fault:?}");
+    let what = format!("probe of {host} at call {at} {fault:?}");
     let whole = stage.client.wait(operation, PATIENCE, |_| ()).await.unwrap();
     let part = part_of(&stage.client, operation, host).await;
     let is_failure = matches!(fault, Fault::Fails | Fault::AnswerLost | Fault::Holds);
@@ -164,8 +164,8 @@ async fn check_off(stage: &Stage, trial: &Trial) {
     for row in [&whole, &part] {
         assert_eq!((&*row.status, &*row.message), ("rolled_back", "cancelled"), "{row:?}");
     }
-    assert!(stage.script.calls(host).len() > at + 1, "{host}: only the first was asked");
-    note(stage, trial, "called off, None");
+    assert!(stage.script.calls(host).len() > at + 1, "{host}: the second probe made no call");
+    note(stage, trial, "cancelled, None");
 }
 
 /// Loses node `lost` while hosts of node `asked_of` are probed.
@@ -184,7 +184,7 @@ async fn lose(stage: &mut Stage, lost: usize, asked_of: usize, way: &str) {
     stage.script.release();
     if way.contains("lapsed") {
         let client = &stage.client;
-        until("the loss", async || host(client, &trials[0].host).await.status == "lost").await;
+        until("the host is lost", async || host(client, &trials[0].host).await.status == "lost").await;
     }
     stage.lab.cluster.start_node(lost).await.unwrap();
     let stage = &*stage;

@@ -168,7 +168,7 @@ async fn every_operation_ends_although_workers_and_leaders_die() {
             }
         };
         println!("{}: {count} waited, the longest {longest_ms} ms", class.as_str());
-        assert!(count > 0, "nobody waited in {class:?}");
+        assert!(count > 0, "no operation waited in {class:?}");
     }
     let stuck =
         ends.iter().filter(|((_, status), _)| status == "stuck").map(|(_, n)| n).sum::<u32>();

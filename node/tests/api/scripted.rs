@@ -229,7 +229,7 @@ macro_rules! become_of {
                 $make.await
             }
             // Unlike `panic!`, this prints no backtrace. A test has about a hundred of these.
-            Fault::Panics => std::panic::resume_unwind(Box::new("it was to panic")),
+            Fault::Panics => std::panic::resume_unwind(Box::new("injected panic")),
             Fault::Holds => {
                 $self.script.wait().await;
                 $make.await
@@ -406,7 +406,7 @@ pub async fn until(what: &str, mut is_so: impl AsyncFnMut() -> bool) {
     const PATIENCE: Duration = Duration::from_secs(90);
     let begun = Instant::now();
     while !is_so().await {
-        assert!(begun.elapsed() < PATIENCE, "never came: {what}");
+        assert!(begun.elapsed() < PATIENCE, "timed out waiting for: {what}");
         tokio::time::sleep(Duration::from_millis(20)).await;
     }
 }

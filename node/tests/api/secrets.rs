@@ -155,7 +155,7 @@ async fn secret_never_appears_in_plain_text() {
     assert!(sealer.unlock(&state, &first).is_err());
     let DataKeyCommand::Wrap { version, by_authority } = sealer.unlock(&state, &second).unwrap()
     else {
-        panic!("unlocking makes no new key");
+        panic!("unlocking must not create a key");
     };
     let mut state = state;
     let mut key = domain::data_key::DataKey::clone(&state.data_keys[&version]);

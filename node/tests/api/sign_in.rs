@@ -165,7 +165,7 @@ async fn a_command_line_signs_in_and_out() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn root_on_a_node_gets_in_for_an_hour() {
+async fn root_on_a_node_gets_emergency_access() {
     let lab = Lab::start(1, 1, 0).await;
     let directory = tempfile::tempdir().unwrap();
     let [file, out] = ["cluster.toml", "emergency.json"].map(|name| directory.path().join(name));

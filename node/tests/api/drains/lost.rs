@@ -25,7 +25,7 @@ impl Drains {
         let mut trials = Vec::new();
         for ((kind, at), way) in steps.iter().flat_map(|step| ways.iter().map(move |w| (*step, *w)))
         {
-            let number = hosts[usize::from(own(kind, way))].pop().expect("there are enough");
+            let number = hosts[usize::from(own(kind, way))].pop().expect("each trial has a host");
             let name = if way == "neither" {
                 "leader lost".to_owned()
             } else {
@@ -63,7 +63,7 @@ impl Drains {
         self.stage.script.release();
         if lapses {
             let name = host_name(lost);
-            until("the loss", async || host(&self.stage.client, &name).await.status == "lost")
+            until("the host is lost", async || host(&self.stage.client, &name).await.status == "lost")
                 .await;
         }
         self.stage.lab.cluster.start_node(lost).await.unwrap();

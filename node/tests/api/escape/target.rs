@@ -53,7 +53,7 @@ impl Target {
             "timeout_ms" | "size_mib" => Some(1.into()),
             _ if field.kind() != Kind::String => None,
             name if PLAIN_TEXTS.split(' ').any(|plain| plain == name) => None,
-            unknown => panic!("say what requests are to hold in the field {unknown}"),
+            unknown => panic!("give the field {unknown} a value here, or add it to PLAIN_TEXTS"),
         }
     }
 

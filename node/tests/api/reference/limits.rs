@@ -200,7 +200,7 @@ fn limits_are_documented() {
     for constant in constants.filter_map(|line| line.split(':').next()) {
         assert!(here.contains(constant), "{constant} needs a row here, or is one of INTERNAL");
     }
-    assert!(INTERNAL.iter().all(|name| source.contains(name)), "one of INTERNAL is gone");
+    assert!(INTERNAL.iter().all(|name| source.contains(name)), "a constant in INTERNAL no longer exists");
 }
 
 fn count(number: impl TryInto<u64>) -> String {

@@ -59,7 +59,7 @@ fn comments_list_every_value() {
         assert!(text.contains(&values), "the comment of {field} must list: {values}\n{text}");
         if let Some(words) = words.as_array() {
             let words: Vec<&str> = words.iter().map(|word| word.as_str().unwrap()).collect();
-            assert_eq!(listed(words), values, "the words of {field}");
+            assert_eq!(listed(words), values, "the enum values of {field}");
         }
     }
 }
