@@ -17,12 +17,12 @@ impl Book {
         row: u8,
         case: &str,
         unit: &'static str,
-        (ours, beside): (Vec<f64>, Vec<f64>),
+        (ours, theirs): (Vec<f64>, Vec<f64>),
         peer: &'static str,
         aim: Aim,
     ) {
         let (case, unit, peer) = (case.to_owned(), unit.to_owned(), peer.to_owned());
-        self.write(Figure { row, case, unit, ours, peer, beside, aim });
+        self.write(Figure { row, case, unit, ours, peer, beside: theirs, aim });
     }
 
     /// Records a result without a baseline.

@@ -190,7 +190,7 @@ async fn with_vms(extent: &Extent, programs: &Path, book: &mut Book) -> Result<(
 
 async fn over_late_links(extent: &Extent, programs: &Path, book: &mut Book) -> Result<()> {
     if let Err(why) = lab::bridges_are_possible().and_then(|()| lab::late_packets_are_possible()) {
-        println!("SKIPPED: links that are late: {why}");
+        println!("SKIPPED: network latency: {why}");
         return Ok(());
     }
     let options = Ours::options(NODES, Hosts::Bridged, programs.to_owned());

@@ -84,7 +84,7 @@ impl Incus {
     pub(crate) fn clients(&self, count: usize) -> Result<Vec<Rest>> {
         let table = self.members[0].incus(&["cluster", "list", "--format", "csv"], "")?;
         let leader = table.lines().position(|line| line.contains("database-leader"));
-        let leader = &self.members[leader.context("no member of Incus leads")?].address;
+        let leader = &self.members[leader.context("Incus has no leader")?].address;
         (0..count).map(|_| Rest::with_certificate(leader, &self.identity)).collect()
     }
 }

@@ -83,7 +83,7 @@ pub(crate) async fn drive(askers: Askers, lasting: Lasting) -> Result<Seen> {
                     return anyhow::Ok((times, made));
                 }
                 let answer = tokio::time::timeout(LONGEST, asker.ask()).await;
-                answer.context("there was no answer in a minute")??;
+                answer.context("a request timed out after a minute")??;
                 made += 1;
                 // Select by start time, so that a stall across the end is included.
                 if asked >= begin {
@@ -114,7 +114,7 @@ pub(crate) async fn pace(askers: Askers, per_s: u32, lasting: Duration) -> Resul
             while due < begin + lasting && tokio::time::Instant::now() < begin + 2 * lasting {
                 tokio::time::sleep_until(due).await;
                 let answer = tokio::time::timeout(LONGEST, asker.ask()).await;
-                answer.context("there was no answer in a minute")??;
+                answer.context("a request timed out after a minute")??;
                 let took = due.elapsed().as_micros();
                 times.saturating_record(u64::try_from(took).unwrap_or(LONGEST_US).max(1));
                 due += turn;

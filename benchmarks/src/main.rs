@@ -2,7 +2,7 @@
 #![allow(
     clippy::print_stdout,
     clippy::print_stderr,
-    reason = "what a run tells belongs to the terminal"
+    reason = "results are printed to the terminal"
 )]
 
 mod book;
@@ -18,7 +18,7 @@ mod rest;
 mod row;
 mod twin;
 
-#[allow(missing_docs, clippy::all, reason = "made from another project's names")]
+#[allow(missing_docs, clippy::all, reason = "generated from etcd's .proto file")]
 mod api {
     tonic::include_proto!("etcdserverpb");
 }
@@ -120,10 +120,10 @@ async fn measure(cli: &Cli) -> Result<()> {
     }
     let around = Circumstances::look()?;
     let in_memory = around.disk == "tmpfs" && !cli.short;
-    ensure!(!in_memory, "/tmp lies in memory, where a sync costs nothing; mount a disk there");
+    ensure!(!in_memory, "/tmp is a tmpfs, where a sync costs nothing; mount a disk there");
     let mut book = Book::default();
     let me = std::env::current_exe()?;
-    let programs = me.parent().context("this program lies nowhere")?;
+    let programs = me.parent().context("the executable has no parent directory")?;
     let layout = if cli.growth { growth::PAGE } else { page::BESIDE_PEERS };
     let last = layout.rows.len();
     let known = cli.rows.iter().all(|row| (1..=last).contains(&usize::from(*row)));
@@ -195,7 +195,7 @@ async fn rows(cli: &Cli, programs: PathBuf, book: &mut Book) -> Result<()> {
     }
     if wanted(&[15]) {
         match Incus::missing() {
-            Some(why) => eprintln!("row 15 is left out: {why}"),
+            Some(why) => eprintln!("skipping row 15: {why}"),
             None => control::measure(&programs, &extent, book).await?,
         }
     }

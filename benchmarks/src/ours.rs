@@ -150,7 +150,7 @@ impl Ours {
             let answer = asked.bearer_auth(&access.bearer).send().await?.error_for_status()?;
             let text = answer.text().await?;
             let count = text.lines().find_map(|line| line.strip_prefix(COUNTER));
-            written += count.context("a node does not say what it has logged")?.parse::<u64>()?;
+            written += count.context("a node's metrics lack the log's byte counter")?.parse::<u64>()?;
         }
         Ok(written / u64::try_from(self.nodes)?)
     }

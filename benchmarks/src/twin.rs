@@ -36,7 +36,7 @@ impl Twin {
         let between = |before: &str, after: &str| text.split(before).nth(1)?.split(after).next();
         let name = between("<name>", "</name>").context("the model has no name")?;
         let console = between("<log file='", "'").context("the model has no console")?;
-        let (bodies, _) = console.split_once(model).context("its console is elsewhere")?;
+        let (bodies, _) = console.split_once(model).context("the model's console is not in its directory")?;
         let files = format!("{bodies}{id}-");
         // QEMU creates the screen's socket itself, so it needs a writable directory.
         let screen = format!("{files}qemu");

@@ -21,7 +21,7 @@ fn check(arguments: &[&str], rows: &[u64], may_be_nothing: impl Fn(&Value) -> bo
         assert!(page.contains(&format!("\n## {row}. ")), "row {row} is not on the page");
     }
     for figure in figures[0]["figures"].as_array().unwrap() {
-        assert!(rows.contains(&figure["row"].as_u64().unwrap()), "nobody asked for {figure}");
+        assert!(rows.contains(&figure["row"].as_u64().unwrap()), "unexpected result {figure}");
         let ours = figure["ours"].as_array().unwrap();
         assert!(!ours.is_empty(), "{figure}");
         let positive = ours.iter().all(|figure| figure.as_f64().unwrap() > 0.0);
@@ -74,7 +74,7 @@ fn a_comparison_of_builds_is_measured() {
 fn growth_is_measured() {
     let links = lab::bridges_are_possible().and_then(|()| lab::late_packets_are_possible());
     if let Err(why) = &links {
-        println!("SKIPPED: links that are late: {why}");
+        println!("SKIPPED: network latency: {why}");
         assert!(std::env::var_os("REQUIRE_REAL_VMS").is_none(), "they must be possible here");
     }
     let rows: &[u64] = if links.is_ok() { &[1, 2, 3] } else { &[1, 2] };

@@ -55,16 +55,16 @@ pub struct Failure {
 /// The first case that fails.
 pub async fn run(fixture: &dyn Fixture) -> Result<(), Failure> {
     let cases: [(&'static str, Outcome<'_>); 11] = [
-        ("a whole life", Box::pin(whole_life(fixture))),
+        ("the full lifecycle", Box::pin(whole_life(fixture))),
         ("every call may be repeated", Box::pin(repeated(fixture))),
         ("a lower fence is refused", Box::pin(fenced(fixture))),
-        ("a crash is seen", Box::pin(crash_seen(fixture))),
-        ("what is not there", Box::pin(absent(fixture))),
+        ("a crash is observed", Box::pin(crash_seen(fixture))),
+        ("calls on a missing instance", Box::pin(absent(fixture))),
         ("release from every state", Box::pin(release_anywhere(fixture))),
         ("guests outlive their driver", Box::pin(outlived(fixture))),
         ("a host has one owner", Box::pin(storage::owned(fixture))),
-        ("disks are set aside", Box::pin(storage::set_aside(fixture))),
-        ("missing disks are not made anew", Box::pin(storage::missing(fixture))),
+        ("disks are orphaned", Box::pin(storage::set_aside(fixture))),
+        ("missing disks are not recreated", Box::pin(storage::missing(fixture))),
         ("disks change while the guest runs", Box::pin(disks::changed(fixture))),
     ];
     for (case, outcome) in cases {
@@ -132,7 +132,7 @@ async fn shut_down(fixture: &dyn Fixture, order: &Order) -> Result<(), String> {
     }
     let said = ok(fixture.driver().console_log(order.vm, 0, 1 << 20).await)?.0;
     let said = String::from_utf8_lossy(&said[said.len().saturating_sub(500)..]).into_owned();
-    Err(format!("the guest did not shut down in {:?}; it said: {said}", fixture.patience()))
+    Err(format!("the guest did not shut down in {:?}; console output: {said}", fixture.patience()))
 }
 
 fn ok<T>(result: Result<T, DriverError>) -> Result<T, String> {
@@ -143,7 +143,7 @@ fn refused<T>(result: Result<T, DriverError>, kind: ErrorKind) -> Result<(), Str
     match result {
         Err(error) if error.kind == kind => Ok(()),
         Err(error) => Err(format!("refused as {:?}, not {kind:?}: {error}", error.kind)),
-        Ok(_) => Err(format!("accepted where {kind:?} was due")),
+        Ok(_) => Err(format!("the call succeeded; expected {kind:?}")),
     }
 }
 
@@ -272,7 +272,7 @@ async fn crash_seen(fixture: &dyn Fixture) -> Result<(), String> {
         false
     });
     if !told.await.unwrap_or(false) {
-        return Err("nobody was told of the crash".into());
+        return Err("the driver sent no change event for the crash".into());
     }
     ok(driver.release(order.vm, order.fence).await)
 }
@@ -326,7 +326,7 @@ async fn outlived(fixture: &dyn Fixture) -> Result<(), String> {
     await_instance(fixture, id, |seen| seen == Observed::Running).await?;
     let after = ok(driver.observe(id).await)?;
     if after != before {
-        return Err(format!("there was {before:?}, and now there is {after:?}"));
+        return Err(format!("the observation changed from {before:?} to {after:?}"));
     }
     refused(driver.kill(id, fence(8)).await, ErrorKind::Fenced)?;
     ok(driver.kill(id, order.fence).await)?;

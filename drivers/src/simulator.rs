@@ -233,7 +233,7 @@ impl Simulator {
             let result = effect(&mut world);
             world.keep(vm, Some(fence));
             match fault {
-                Some(kind) => Err(DriverError::new(kind, format!("answer of {call:?} lost"))),
+                Some(kind) => Err(DriverError::new(kind, format!("the response to {call:?} was lost"))),
                 None => result,
             }
         });

@@ -191,7 +191,7 @@ struct Node(AtomicU64);
 impl Links for Node {
     async fn to(&self, boot: BootId) -> io::Result<Option<Box<dyn Wire>>> {
         if boot != id(1) {
-            return Err(io::Error::other("it was started anew since, or is gone"));
+            return Err(io::Error::other("it has restarted or no longer exists"));
         }
         self.0.fetch_add(1, Ordering::Relaxed);
         let (near, far) = tokio::io::duplex(64);
@@ -210,10 +210,10 @@ async fn moves_guests_between_nodes() {
     };
     let (from, to) = (host(1), host(1));
     conformance::run_migration(&from, &to).await.unwrap();
-    assert!(node.0.load(Ordering::Relaxed) > 3, "guests went another way");
+    assert!(node.0.load(Ordering::Relaxed) > 3, "the guests did not use the links");
     for (boot, expected) in [
         (1, "the target host no longer exists"),
-        (2, "cannot reach the target host: it was started anew"),
+        (2, "cannot reach the target host: it has restarted"),
     ] {
         let order = order(100 + boot, Fence::from_u64(1));
         let gone = host(boot).driver;

@@ -127,7 +127,7 @@ impl Instance {
         let wait = json!({"timeoutMs": 50_000});
         let path = format!("/v1/operations/{operation}:wait");
         let ended = self.rest.ask(Method::POST, &path, &wait).await?;
-        ensure!(ended.to_string().contains("\"done\""), "a VM was not made: {ended}");
+        ensure!(ended.to_string().contains("\"done\""), "a VM was not created: {ended}");
         Ok(())
     }
 

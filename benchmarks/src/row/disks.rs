@@ -102,7 +102,7 @@ pub(crate) async fn measure(extent: &Extent, programs: &Path, book: &mut Book) -
 fn plain(file: &str) -> Result<()> {
     let mut image = Command::new("qemu-img");
     let made = image.args(["create", "-q", "-f", "qcow2", file, &format!("{DISK_MIB}M")]);
-    ensure!(made.status()?.success(), "qemu-img cannot make a disk");
+    ensure!(made.status()?.success(), "qemu-img cannot create a disk");
     Ok(())
 }
 
@@ -141,7 +141,7 @@ impl Typist {
         let mut console = UnixStream::connect(&self.socket)?;
         writeln!(console, "{command}\necho it has e''nded")?;
         while said()? == before {
-            ensure!(begun.elapsed() < PATIENCE, "the guest has not ended {command}");
+            ensure!(begun.elapsed() < PATIENCE, "timed out in the guest: {command}");
             std::thread::sleep(LOOK);
         }
         Ok(())

@@ -98,7 +98,7 @@ async fn until_answered(doors: &[Door], begun: Instant) -> Result<f64> {
     loop {
         tokio::select! {
             _ = next.tick() => {
-                ensure!(begun.elapsed() < LONGEST, "no answer in {LONGEST:?}");
+                ensure!(begun.elapsed() < LONGEST, "no write succeeded in {LONGEST:?}");
                 for door in doors {
                     let mut asker = door(count);
                     attempts.spawn(tokio::time::timeout(PATIENCE, async move { asker.ask().await }));

@@ -153,7 +153,7 @@ impl Beside {
             let call = async |channel, request| VmsClient::new(channel).get_vm(request).await;
             let vm = self.client.call(asked, call).await?;
             if vm.phase == "running" {
-                let number = vm.host.strip_prefix('h').context("the host has another name")?;
+                let number = vm.host.strip_prefix('h').context("unexpected host name")?;
                 return Ok(number.parse::<usize>()? - 1);
             }
             ensure!(begun.elapsed() < PATIENCE, "{name} is {}: {}", vm.phase, vm.message);
@@ -189,7 +189,7 @@ impl Beside {
         let call = async |channel, request| VmsClient::new(channel).migrate_vm(request).await;
         let outcome = self.client.call(asked, call).await?;
         let ended = self.ended(&outcome.operation).await?;
-        let begun = |step| begun_us(&ended, step).with_context(|| format!("it has no {step}"));
+        let begun = |step| begun_us(&ended, step).with_context(|| format!("the migration has no step {step}"));
         let took_us = begun("validate")? - begun("copy")?;
         let (there_ms, down_ms) = went_on(&self.cluster, id, there, since_us).await?;
         Ok(Move { took_ms: took_us as f64 / 1_000.0, there_ms, down_ms })
@@ -217,10 +217,10 @@ async fn went_on(cluster: &Cluster, vm: &str, host: usize, since_us: u64) -> Res
         let witness = cluster.witness(vm)?;
         ensure!(witness.overlaps().is_empty(), "two hosts execute a guest: {witness:?}");
         if let Some(there) = witness.begun_since(host, since_us) {
-            let gap_us = witness.gap_before_us(&there).context("nobody executed it before")?;
+            let gap_us = witness.gap_before_us(&there).context("the guest did not run on any host before")?;
             return Ok(((there.begun_us - since_us) as f64 / 1_000.0, gap_us as f64 / 1_000.0));
         }
-        ensure!(begun.elapsed() < PATIENCE, "the guest does not go on: {witness:?}");
+        ensure!(begun.elapsed() < PATIENCE, "the guest did not resume: {witness:?}");
         tokio::time::sleep(LOOK).await;
     }
 }

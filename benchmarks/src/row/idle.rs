@@ -95,7 +95,7 @@ pub(crate) async fn restarts(ours: &mut Ours, rounds: usize) -> Result<Vec<f64>>
         // too.
         let patience = || EACH + begun.elapsed() / 20;
         while lab::status(&cluster.client_with(endpoint.clone(), patience())?).await.is_err() {
-            ensure!(begun.elapsed() < LONGEST, "it is not ready after {LONGEST:?}");
+            ensure!(begun.elapsed() < LONGEST, "the node is not ready after {LONGEST:?}");
         }
         took.push(begun.elapsed().as_secs_f64());
     }

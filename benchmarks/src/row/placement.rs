@@ -36,7 +36,7 @@ pub(crate) fn measure(extent: &Extent, book: &mut Book) -> Result<()> {
             let begun = Instant::now();
             let placement = place(&state, usize::MAX);
             per_s.push(vms as f64 / begun.elapsed().as_secs_f64());
-            ensure!(placement.placed.len() as u64 == vms, "some fit nowhere");
+            ensure!(placement.placed.len() as u64 == vms, "some VMs are unplaceable");
         }
         book.alone(7, &format!("{hosts} hosts"), "placements per s", per_s, Aim::AtLeast(aim));
     }

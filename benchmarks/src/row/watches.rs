@@ -72,7 +72,7 @@ pub(crate) async fn measure(field: &Field, book: &mut Book) -> Result<()> {
             match watched(follow, channels.map(put).collect(), changes, field, begun).await {
                 Ok(seen) => etcd.push(seen),
                 // etcd sometimes fails a write under this load. That does not invalidate NovaCron's result.
-                Err(error) => eprintln!("etcd has no figure of this round: {error:#}"),
+                Err(error) => eprintln!("etcd has no result for this round: {error:#}"),
             }
             field.ours.resume(field.extent.settle).await?;
         }
@@ -151,7 +151,7 @@ async fn watched(
         let (of_one, count) = one.context("a watcher panicked")??;
         times.add(of_one)?;
         seen += count;
-        ensure!(count <= made, "a watcher heard of {count} changes, and there were {made}");
+        ensure!(count <= made, "a watcher received {count} changes, but only {made} were made");
     }
     let millis = |quantile| times.value_at_quantile(quantile) as f64 / 1_000.0;
     let (p50_ms, p99_ms) = (millis(0.5), millis(0.99));
@@ -204,7 +204,7 @@ impl Ours {
         let request = v1::WatchRequest { since_revision, kinds, ..Default::default() };
         let mut watch = client.watch(request);
         let first = tokio::time::timeout(PATIENCE, watch.next()).await;
-        first.context("a watch tells nothing of a change that was made before it")??;
+        first.context("a watch did not deliver an earlier change")??;
         Ok(Ours(watch))
     }
 }
@@ -236,7 +236,7 @@ impl Etcd {
         let stream = WatchClient::new(channel).max_decoding_message_size(64 << 20);
         let mut stream = { stream }.watch(requests).await?.into_inner();
         let created = stream.message().await?.is_some_and(|it| it.created);
-        ensure!(created, "etcd does not begin a watch");
+        ensure!(created, "etcd did not start the watch");
         Ok(Etcd(stream))
     }
 }

@@ -152,7 +152,7 @@ impl Maker {
             | Change::PauseVm(_)
             | Change::ResumeVm(_)
             | Change::MigrateVm(_)
-            | Change::RenewLock(_) => bail!("nobody measures it"),
+            | Change::RenewLock(_) => bail!("no benchmark uses this request"),
         })
     }
 }
@@ -226,7 +226,7 @@ impl Asker for Lock {
                 ..Default::default()
             };
             let Answer::Lock(granted) = self.maker.make(Change::AcquireLock(asked)).await? else {
-                bail!("a lock was asked for, and something else answered");
+                bail!("unexpected response to a lock request");
             };
             self.fence = Some(granted.fence);
             return Ok(());

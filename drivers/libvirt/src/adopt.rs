@@ -131,7 +131,7 @@ impl Inner {
         let mut found = foreign::read(&definition, id, desired, self)?;
         if domain.has_managed_save(0).map_err(failed)? {
             found.obstacles.push(
-                "its memory was saved; start it, or run `virsh managedsave-remove`".to_owned(),
+                "it has a managed save image; start it, or run `virsh managedsave-remove`".to_owned(),
             );
         }
         let snapshots = domain.list_all_snapshots(0).map_err(failed)?.len();
@@ -155,7 +155,7 @@ impl Inner {
             let disks = live::disks(&domain).unwrap_or_default();
             let is_its = |file: &&String| disks.iter().any(|disk| disk.file == Path::new(file));
             let name = domain.name().unwrap_or_default();
-            let told = |file| format!("its disk {file} is domain {name}'s too; remove it there");
+            let told = |file| format!("its disk {file} is also used by domain {name}; detach it there");
             shared.extend(files.iter().filter(is_its).map(told));
         }
         Ok(shared)
@@ -174,7 +174,7 @@ impl Inner {
             Err(DriverError::new(ErrorKind::Permanent, message))
         };
         let record = self.claim_foreign(id, order.fence)?;
-        let Some(domain) = self.any(id)? else { return refuse("its domain is gone") };
+        let Some(domain) = self.any(id)? else { return refuse("its domain no longer exists") };
         let found = self.describe(id, &domain)?;
         if let Some(why) = found.obstacles.first() {
             return refuse(why);
@@ -197,7 +197,7 @@ impl Inner {
         self.records.write(id, &record)?;
         // Best effort: the next start sets the metadata and turns off autostart anyway.
         if let Err(error) = self.mark(order, &domain) {
-            tracing::warn!(vm = %id, %error, "the domain does not say yet that it is adopted");
+            tracing::warn!(vm = %id, %error, "cannot add metadata to the adopted domain");
         }
         Ok(())
     }
@@ -239,7 +239,7 @@ impl Inner {
             if file.path().extension().is_some_and(|it| it == WAS)
                 && let Some(old) = old_name(&disk)
             {
-                std::fs::remove_file(old).map_err(io("the old name of the VM's disk"))?;
+                std::fs::remove_file(old).map_err(io("the original path of the VM's disk"))?;
             }
         }
         Ok(())
@@ -271,7 +271,8 @@ fn examine(file: &Path, directory: &Path, device: u64) -> Result<u32, String> {
     }
     if let Some(below) = qcow2::backing(&opened).map_err(unreadable)? {
         return Err(format!(
-            "({file_name}) rests on {}; merge that into it while the guest runs, with `virsh blockpull --wait`",
+            "({file_name}) has the backing file {}; merge that into it while the guest runs, with \
+             `virsh blockpull --wait`",
             below.display()
         ));
     }
@@ -291,14 +292,14 @@ fn link(old: &Path, new: &Path) -> Result<(), DriverError> {
         Ok(there) if is_same(&there, &about) => {}
         // A different file: from an earlier attempt with another disk, or not the driver's at all.
         Ok(_) => {
-            let message = format!("{} is in the way; remove it if it is not needed", new.display());
+            let message = format!("{} already exists; remove it if it is not needed", new.display());
             return Err(DriverError::new(ErrorKind::Permanent, message));
         }
-        Err(_) => std::fs::hard_link(old, new).map_err(io("a second name for the guest's disk"))?,
+        Err(_) => std::fs::hard_link(old, new).map_err(io("a hard link to the guest's disk"))?,
     }
     match symlink(old, new.with_extension(WAS)) {
         Err(error) if error.kind() != std::io::ErrorKind::AlreadyExists => {
-            Err(io("where the guest's disk was")(error))
+            Err(io("the symlink to the disk's original path")(error))
         }
         Ok(()) | Err(_) => Ok(()),
     }
@@ -338,7 +339,7 @@ mod tests {
         let device = directory.path().metadata().unwrap().dev();
         assert_eq!(examine(&whole, directory.path(), device), Ok(6));
         for (file, device, why) in [
-            (&upper, device, "rests on /base; merge that into it"),
+            (&upper, device, "has the backing file /base; merge that into it"),
             (&whole, device + 1, "is not on the file system of"),
             (&directory.path().join("none"), device, "cannot be read"),
         ] {

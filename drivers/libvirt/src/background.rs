@@ -113,7 +113,7 @@ impl LibvirtHost {
         let next = match tokio::time::timeout(PATIENCE, call).await {
             Ok(Ok(next)) => next,
             Ok(Err(error)) => {
-                tracing::info!(%vm, %error, "the layers of its disks wait to be merged");
+                tracing::info!(%vm, %error, "cannot merge the VM's disk layers yet");
                 Next::Later
             }
             Err(_) => Next::Later,

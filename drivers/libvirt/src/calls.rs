@@ -196,7 +196,7 @@ impl Inner {
         if record.is_some_and(|record| fence >= record.fence)
             && let Some(process) = Process::of(id)
         {
-            tracing::warn!(vm = %id, "a call for the guest does not end; its QEMU is killed");
+            tracing::warn!(vm = %id, "a call for the guest hangs; killing its QEMU");
             process.kill();
         }
         Ok(())

@@ -66,7 +66,7 @@ pub(crate) fn ensure(
             run(create)?;
             finish(&partial, &path)?;
             if let Err(error) = keep_base(directory) {
-                tracing::debug!(vm = %order.vm, %error, "the image cannot be held");
+                tracing::debug!(vm = %order.vm, %error, "cannot hard-link the backing image");
             }
         }
     }

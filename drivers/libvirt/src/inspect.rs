@@ -22,7 +22,7 @@ use crate::{
 };
 
 fn still_executes() -> DriverError {
-    let message = "libvirt reports that the guest has ended, but its QEMU process is still there";
+    let message = "libvirt reports that the guest has ended, but its QEMU process still exists";
     DriverError::new(ErrorKind::Transient, message)
 }
 
@@ -38,7 +38,7 @@ impl Inner {
         if matches!(record.held, Some(Held::Still(_) | Held::Crossing(_) | Held::Repair(_)))
             && let Err(error) = self.let_go(id, record)
         {
-            tracing::warn!(vm = %id, %error, "the guest stands still until its disks are merged or moved");
+            tracing::warn!(vm = %id, %error, "the guest stays paused until its disks are merged or moved");
         }
         let domain = self.find(id)?;
         let seen = self.see(id, domain.as_ref(), record)?;

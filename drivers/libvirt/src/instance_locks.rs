@@ -50,9 +50,9 @@ mod tests {
             turns.try_take(VmId::from_u128(n)).unwrap();
         }
         drop(turns.try_take(other).unwrap());
-        assert!(turns.try_take(one).is_none(), "others took a turn meanwhile");
+        assert!(turns.try_take(one).is_none(), "the lock is still held");
         drop(turn);
         turns.try_take(one).unwrap();
-        assert_eq!(lock(&turns.0).len(), 1, "turns that are over are forgotten");
+        assert_eq!(lock(&turns.0).len(), 1, "unused locks are dropped");
     }
 }

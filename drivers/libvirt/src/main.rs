@@ -79,7 +79,7 @@ fn run(options: Options) -> Result<()> {
     // The node disables transparent huge pages, and child processes inherit that. Enable them again for a session
     // libvirtd and its guests.
     if let Err(error) = rustix::thread::disable_transparent_huge_pages(false) {
-        tracing::warn!(%error, "guests may have to do with small pages");
+        tracing::warn!(%error, "cannot enable transparent huge pages for guests");
     }
     std::fs::create_dir_all(&options.state)
         .with_context(|| format!("cannot create {}", options.state.display()))?;
@@ -117,7 +117,7 @@ fn run(options: Options) -> Result<()> {
         .await
     });
     runtime.spawn(LibvirtHost::clone(&host).do_chores());
-    tracing::info!(uri = options.uri, "the driver serves");
+    tracing::info!(uri = options.uri, "the driver is ready");
     runtime.block_on(drivers::protocol::serve(host, &options.socket))?;
     Ok(())
 }

@@ -131,7 +131,7 @@ impl Inner {
                 let sent = self.carry(departure, &sending.sending);
                 drop(sending);
                 if let Err(error) = self.end_sending(vm) {
-                    tracing::warn!(%vm, %error, "how a sending ended was not noted");
+                    tracing::warn!(%vm, %error, "cannot record the end of the migration");
                 }
                 sent
             }
@@ -338,7 +338,7 @@ impl Inner {
             }
             std::thread::sleep(LOOK);
         }
-        Err(DriverError::new(ErrorKind::Transient, "the migration does not stop"))
+        Err(DriverError::new(ErrorKind::Transient, "timed out aborting the migration"))
     }
 
     fn sending_progress(&self, vm: VmId) -> Result<Option<Progress>, DriverError> {

@@ -111,7 +111,7 @@ impl Inner {
     /// Removes the networks of projects without VMs on this host. Failures are left for the next call.
     pub(crate) fn remove_idle_networks(&self) {
         if let Err(error) = self.remove_idle() {
-            tracing::warn!(%error, "projects without VMs on this host may still have networks");
+            tracing::warn!(%error, "cannot remove unused project networks");
         }
     }
 

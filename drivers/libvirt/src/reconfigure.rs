@@ -40,7 +40,7 @@ impl Inner {
         match self.inspect(order.vm, &mut record)? {
             seen @ (Observed::Running | Observed::Paused) => {
                 if order.disks.rollback.is_some() {
-                    return conflict("the guest must have ended before its disks are rolled back");
+                    return conflict("the guest must be stopped before its disks are rolled back");
                 }
                 if record.sending {
                     return conflict("the guest is being migrated");
@@ -77,7 +77,7 @@ impl Inner {
             self.define(order, &self.parts(order, true)?).map(drop)
         };
         if let Err(error) = define() {
-            tracing::info!(vm = %order.vm, %error, "libvirt learns with the VM's next start where its disks are");
+            tracing::info!(vm = %order.vm, %error, "cannot update the definition's disks; the next start will");
         }
     }
 

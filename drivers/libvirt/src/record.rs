@@ -249,7 +249,7 @@ impl Records {
 
     pub(crate) fn forget(&self, id: VmId) {
         if let Err(error) = std::fs::remove_file(self.path(id)) {
-            tracing::debug!(vm = %id, %error, "an old record is left");
+            tracing::debug!(vm = %id, %error, "cannot delete an old record");
         }
     }
 

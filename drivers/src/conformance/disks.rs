@@ -166,7 +166,7 @@ pub(super) async fn changed(fixture: &dyn Fixture) -> Result<(), String> {
     (back.disks.copy, back.disks.changes) = (8, wish.order.disks.changes);
     wish.change("roll back", |order| *order = back).await?;
     wish.order.disks.rollback = None;
-    wish.change("delete a snapshot of a guest at rest", |order| {
+    wish.change("delete a snapshot of a stopped guest", |order| {
         order.disks.kept.remove(0);
     })
     .await?;

@@ -20,11 +20,11 @@ use crate::{Departure, DriverError, ErrorKind, Migration, Order};
 /// The first case that fails.
 pub async fn run_migration(from: &dyn Fixture, to: &dyn Fixture) -> Result<(), Failure> {
     let cases: [(&'static str, Outcome<'_>); 5] = [
-        ("a guest moves, and stands still until it is resumed", Box::pin(moves(from, to))),
-        ("a guest that stands still moves, and stands still", Box::pin(still(from, to))),
-        ("an instance at rest moves, and none is sent that is not", Box::pin(at_rest(from, to))),
+        ("a guest migrates, and stays paused until it is resumed", Box::pin(moves(from, to))),
+        ("a paused guest migrates, and stays paused", Box::pin(still(from, to))),
+        ("only a stopped instance migrates offline", Box::pin(at_rest(from, to))),
         ("nothing is sent under a lower fence", Box::pin(fenced(from, to))),
-        ("an aborted sending leaves one guest", Box::pin(aborted(from, to))),
+        ("an aborted migration leaves one guest", Box::pin(aborted(from, to))),
     ];
     for (case, outcome) in cases {
         outcome.await.map_err(|problem| Failure { case, problem })?;
@@ -46,7 +46,7 @@ async fn prepared(from: &dyn Fixture, to: &dyn Fixture) -> Result<(Order, Depart
     let there = Order { fence: fence(2), isolated: true, ..order };
     let landing = ok(migration(to)?.receive(&there).await)?;
     if ok(migration(to)?.receive(&there).await)? != landing {
-        return Err("it lands elsewhere when it is asked again".into());
+        return Err("a repeated `receive` returned a different target".into());
     }
     await_instance(to, there.vm, |seen| seen == Observed::Ready).await?;
     let (vm, policy) = (there.vm, CopyPolicy::default());
@@ -142,7 +142,7 @@ async fn aborted(from: &dyn Fixture, to: &dyn Fixture) -> Result<(), String> {
     let (sent, aborted): (Result<(), DriverError>, _) = tokio::join!(send, abort);
     ok(aborted)?;
     if ok(source.progress(vm).await)?.is_some() {
-        return Err("something is sent after the abort".into());
+        return Err("the migration continues after the abort".into());
     }
     match sent {
         Err(_) => {

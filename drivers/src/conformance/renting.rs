@@ -28,8 +28,8 @@ pub trait Renting: Fixture {
 /// The first case that fails.
 pub async fn run_renting(fixture: &dyn Renting) -> Result<(), Failure> {
     let cases: [(&'static str, Outcome<'_>); 3] = [
-        ("a node dies amid a request", Box::pin(rented_once(fixture, 1))),
-        ("two nodes die amid requests", Box::pin(rented_once(fixture, 2))),
+        ("a node dies during a request", Box::pin(rented_once(fixture, 1))),
+        ("two nodes die during requests", Box::pin(rented_once(fixture, 2))),
         ("a refused request leaves nothing", Box::pin(refused_for_good(fixture))),
     ];
     let beside = |problem| Failure { case: "only its own machines are touched", problem };
@@ -45,7 +45,7 @@ pub async fn run_renting(fixture: &dyn Renting) -> Result<(), Failure> {
     }
     let after = others(fixture).await.map_err(beside)?;
     if after != before {
-        return Err(beside(format!("there were {before:?}, and now there are {after:?}")));
+        return Err(beside(format!("the machines changed from {before:?} to {after:?}")));
     }
     ok(neighbour.release(its.vm, its.fence).await).map_err(beside)
 }
@@ -55,7 +55,7 @@ pub async fn run_renting(fixture: &dyn Renting) -> Result<(), Failure> {
 /// # Errors
 /// If the case fails.
 pub async fn run_renting_spot(fixture: &dyn Renting) -> Result<(), Failure> {
-    let case = "two nodes die amid requests for a spot machine";
+    let case = "two nodes die during requests for a spot machine";
     rented_once(fixture, 2).await.map_err(|problem| Failure { case, problem })
 }
 
@@ -89,7 +89,7 @@ async fn await_billed(fixture: &dyn Renting, count: usize) -> Result<(), String>
             return Ok(());
         }
         if Instant::now() > deadline {
-            return Err(format!("not {count} machines cost money, but {billed:?}"));
+            return Err(format!("expected {count} billed machines, found {billed:?}"));
         }
         tokio::time::sleep(Duration::from_secs(1)).await;
     }
@@ -117,7 +117,7 @@ async fn refused_for_good(fixture: &dyn Renting) -> Result<(), String> {
     let before = ok(fixture.billed().await)?.len();
     let order = fixture.impossible();
     if insist(driver, &order, fixture.patience()).await.is_ok() {
-        return Err("it was not refused".to_owned());
+        return Err("the impossible request was not refused".to_owned());
     }
     await_instance(fixture, order.vm, |seen| seen == Observed::Absent).await?;
     await_billed(fixture, before).await?;

@@ -81,7 +81,7 @@ pub(super) async fn set_aside(fixture: &dyn Fixture) -> Result<(), String> {
             [orphan] if (rents || orphan.id == vm.to_string()) && orphan.running == started => {}
             other => {
                 return Err(format!(
-                    "an instance that is not placed here, as an orphan: {other:?}"
+                    "wrong orphans for an unplaced instance: {other:?}"
                 ));
             }
         }
@@ -91,12 +91,12 @@ pub(super) async fn set_aside(fixture: &dyn Fixture) -> Result<(), String> {
         }
         await_instance(fixture, vm, |seen| seen == Observed::Absent).await?;
         if ok(driver.observe_all().await)?.instances.iter().any(|seen| seen.vm == vm) {
-            return Err("observe_all shows an instance that was set aside".into());
+            return Err("observe_all shows an instance whose disks were orphaned".into());
         }
         refused(driver.prepare(&order).await, ErrorKind::Fenced)?;
         let orphans = left(fixture, vm, &none).await?;
         if orphans.len() != usize::from(started) {
-            return Err(format!("started: {started}, and left {orphans:?}"));
+            return Err(format!("started: {started}, unexpected orphans: {orphans:?}"));
         }
         // The VM may come back, and leave again.
         let again = placed_again(&order);
@@ -105,7 +105,7 @@ pub(super) async fn set_aside(fixture: &dyn Fixture) -> Result<(), String> {
         ok(driver.set_aside(&aside(&again), again.fence).await)?;
         let orphans = left(fixture, vm, &[vm].into()).await?;
         if orphans.len() != 1 + usize::from(started) {
-            return Err(format!("after it came back there are {orphans:?}"));
+            return Err(format!("wrong orphans after the second placement: {orphans:?}"));
         }
         for orphan in orphans {
             let known = (orphan.name.as_str(), orphan.why.as_str(), orphan.running);
@@ -114,7 +114,7 @@ pub(super) async fn set_aside(fixture: &dyn Fixture) -> Result<(), String> {
             // An orphaned rented machine has at most its VM's name, and must be stopped.
             let is_known = is_told || (rents && !orphan.running);
             if !is_known {
-                return Err(format!("it is not said what it is: {orphan:?}"));
+                return Err(format!("the orphan's description is incomplete: {orphan:?}"));
             }
             for _ in 0..2 {
                 ok(driver.delete_orphan(&orphan.id).await)?;

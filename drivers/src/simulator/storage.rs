@@ -91,7 +91,7 @@ impl Simulator {
 }
 
 fn failed(error: &io::Error) -> DriverError {
-    DriverError::new(ErrorKind::Transient, format!("the owner's mark: {error}"))
+    DriverError::new(ErrorKind::Transient, format!("the owner file: {error}"))
 }
 
 fn left_by(vm: VmId, domain: &Domain) -> Orphan {

@@ -139,21 +139,21 @@ impl Reader<'_, '_> {
         let kind = domain.attribute("type").unwrap_or_default();
         if !matches!(kind, "kvm" | "qemu") {
             self.refuse(format!(
-                "it is a {kind} domain; only those of kvm and qemu can be adopted"
+                "it is a {kind} domain; only kvm and qemu domains can be adopted"
             ));
         }
         let Some(os) = child(domain, "os") else { return };
         let arch = of(os, "type", "arch");
         if !matches!(arch, "" | "x86_64") {
-            self.refuse(format!("its processor is {arch}; only x86_64 can be adopted"));
+            self.refuse(format!("its architecture is {arch}; only x86_64 can be adopted"));
         }
         if child(os, "kernel").is_some() {
-            self.refuse("its host starts a kernel for it; install a boot loader in the guest, and remove <kernel>");
+            self.refuse("it uses direct kernel boot; install a boot loader in the guest, and remove <kernel>");
         }
         let machine = of(os, "type", "machine");
         if !machine.contains("q35") {
             self.lose(format!(
-                "machine type {machine}: it becomes q35, in which disks and network cards have other names for the guest"
+                "machine type {machine}: it becomes q35, where the guest sees its disks and NICs under other names"
             ));
         }
         let loader = child(os, "loader");
@@ -164,7 +164,7 @@ impl Reader<'_, '_> {
             self.found.spec.firmware =
                 if is_secure { Firmware::UefiSecure } else { Firmware::Uefi };
             self.lose(
-                "what its UEFI remembers: it starts from EFI/BOOT/BOOTX64.EFI, which must be there",
+                "its UEFI variables: it boots from EFI/BOOT/BOOTX64.EFI, which must exist",
             );
         }
     }
@@ -180,17 +180,17 @@ impl Reader<'_, '_> {
             CPU_HOST.clone_into(&mut self.found.spec.cpu);
         }
         if cpu.is_some_and(|cpu| child(cpu, "numa").is_some()) {
-            self.lose("its NUMA nodes: it has one");
+            self.lose("its NUMA nodes: it will have only one");
         }
         if cpu.is_some_and(|cpu| child(cpu, "topology").is_some()) {
             self.lose("its CPU topology: each CPU is a socket");
         }
         let clock = child(domain, "clock").and_then(|clock| clock.attribute("offset"));
         if let Some(clock) = clock.filter(|clock| *clock != "utc") {
-            self.lose(format!("its clock in {clock}: it starts in UTC"));
+            self.lose(format!("its clock offset {clock}: the clock will start in UTC"));
         }
         if child(domain, "features").is_some_and(|features| child(features, "hyperv").is_some()) {
-            self.lose("what makes Windows faster (hyperv)");
+            self.lose("its Hyper-V enlightenments for Windows (hyperv)");
         }
     }
 
@@ -205,7 +205,7 @@ impl Reader<'_, '_> {
             let file = of(disk, "source", "file");
             if matches!(disk.attribute("device"), Some("cdrom" | "floppy")) {
                 if child(disk, "source").is_some() {
-                    self.lose(format!("{target}, a CD or floppy disk with {file}: it has none"));
+                    self.lose(format!("{target}, a CD or floppy disk with {file}: it is removed"));
                 }
                 continue;
             }
@@ -229,7 +229,7 @@ impl Reader<'_, '_> {
 
     /// Returns the disk's size, MiB, or the reason why it cannot be adopted.
     fn disk(&self, disk: Node<'_, '_>, file: &str) -> Result<u32, String> {
-        const CONVERT: &str = "shut the guest down, copy it with `qemu-img convert -O qcow2`, and name the copy in \
+        const CONVERT: &str = "shut the guest down, copy it with `qemu-img convert -O qcow2`, and select the copy in \
                                `virsh edit`";
         if file.is_empty() || disk.attribute("device").is_some_and(|device| device != "disk") {
             return Err(format!("is not a file; {CONVERT}"));
@@ -241,12 +241,12 @@ impl Reader<'_, '_> {
         for (element, is) in [
             ("shareable", "is shared with other guests"),
             ("readonly", "is read-only"),
-            ("transient", "forgets what is written"),
+            ("transient", "is transient"),
             ("encryption", "is encrypted"),
             ("mirror", "is being copied"),
         ] {
             if child(disk, element).is_some() {
-                return Err(format!("{is}, which a VM's disk cannot be; change that first"));
+                return Err(format!("{is}, which NovaCron does not support; change that first"));
             }
         }
         self.around.disk(Path::new(file))
@@ -268,7 +268,7 @@ impl Reader<'_, '_> {
         for card in children(self.devices, "interface") {
             let mac = of(card, "mac", "address");
             let Ok(address) = mac.parse() else {
-                self.refuse(format!("its network card has the address {mac:?}"));
+                self.refuse(format!("its NIC has the invalid MAC address {mac:?}"));
                 continue;
             };
             let network = of(card, "source", "network");
@@ -281,16 +281,16 @@ impl Reader<'_, '_> {
             if bridge.is_none() {
                 let kind = card.attribute("type").unwrap_or_default();
                 self.lose(format!(
-                    "the network of its card {mac}, {kind} {network}: it is on `nat`"
+                    "the network of its NIC {mac}, {kind} {network}: it becomes `nat`"
                 ));
             }
             let model = of(card, "model", "type");
             if model != "virtio" {
-                self.lose(format!("the model of its card {mac}, {model}: it becomes virtio"));
+                self.lose(format!("the model of its NIC {mac}, {model}: it becomes virtio"));
             }
             for rule in ["vlan", "virtualport", "filterref", "bandwidth"] {
                 if child(card, rule).is_some() {
-                    self.lose(format!("the <{rule}> of its card {mac}"));
+                    self.lose(format!("the <{rule}> of its NIC {mac}"));
                 }
             }
             self.found.macs.push(address);
@@ -310,11 +310,11 @@ impl Reader<'_, '_> {
         }
         let emulator = text(self.devices, "emulator").rsplit('/').next().unwrap_or_default();
         if !matches!(emulator, "" | "qemu-system-x86_64" | "qemu-kvm" | "kvm") {
-            self.lose(format!("its emulator {emulator}: it is the host's QEMU"));
+            self.lose(format!("its emulator {emulator}: it becomes the host's QEMU"));
         }
         for (screen, what) in [("graphics", "screens"), ("video", "video cards")] {
             if children(self.devices, screen).count() > 1 {
-                self.lose(format!("its several {what}: it has one"));
+                self.lose(format!("its additional {what}: it will have only one"));
             }
         }
         let elements = |node: Node<'_, '_>, known: &[&str]| {
@@ -333,8 +333,8 @@ impl Reader<'_, '_> {
                 continue;
             }
             self.lose(match &*name {
-                "hostdev" => "devices of its host (hostdev): it has none".to_owned(),
-                name => format!("its devices <{name}>: it has none"),
+                "hostdev" => "its passthrough devices (hostdev): they are removed".to_owned(),
+                name => format!("its devices <{name}>: they are removed"),
             });
         }
         for name in elements(domain, &KNOWN_PARTS) {

@@ -184,8 +184,8 @@ pub(crate) fn may_grow(disk: &Disk, top: Layer) -> Result<(), DriverError> {
         return Ok(());
     }
     let message = format!(
-        "the disk {} has {LAYERS_MAX} layers, which is the most; wait until some are merged, which takes a running guest if \
-         the disk lies in a pool, or delete snapshots",
+        "the disk {} has the maximum of {LAYERS_MAX} layers; wait until some are merged, which needs a running \
+         guest if the disk is in a pool, or delete snapshots",
         disk.first.display()
     );
     Err(DriverError::new(ErrorKind::Transient, message))
@@ -195,7 +195,7 @@ pub(crate) fn may_grow(disk: &Disk, top: Layer) -> Result<(), DriverError> {
 pub(crate) fn remove(file: &Path) -> Result<(), DriverError> {
     match std::fs::remove_file(file) {
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok(()),
-        Err(error) => Err(io("a layer that is not needed")(error)),
+        Err(error) => Err(io("an unused layer")(error)),
         Ok(()) => sync(file.parent().unwrap_or(file)),
     }
 }

@@ -83,7 +83,7 @@ impl Commit {
 }
 
 /// Makes a child process die with this one. Otherwise it would keep the disks locked for the next driver process.
-#[allow(unsafe_code, reason = "what is done in the child before it is a program of its own")]
+#[allow(unsafe_code, reason = "`pre_exec` runs between fork and exec")]
 pub(crate) fn end_with_us(command: &mut Command) -> &mut Command {
     // SAFETY: the closure makes one system call and does not allocate.
     unsafe {
@@ -146,7 +146,7 @@ impl Inner {
         let begun = std::time::Instant::now();
         while commit.done.get().is_none() {
             if begun.elapsed() > PATIENCE {
-                let message = "the merging of the VM's disks does not stop";
+                let message = "timed out cancelling the merge of the VM's disks";
                 return Err(DriverError::new(ErrorKind::Transient, message));
             }
             std::thread::sleep(LOOK / 4);

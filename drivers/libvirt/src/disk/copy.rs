@@ -122,7 +122,7 @@ impl Copying {
     fn go_on(&self) -> Result<(), DriverError> {
         let is_forgotten = lock(&self.asked).elapsed() > FORGOTTEN;
         if is_forgotten || self.is_called_off.load(Ordering::SeqCst) {
-            let message = "the copying of the disk was called off";
+            let message = "the disk copy was cancelled";
             return Err(DriverError::new(ErrorKind::Conflict, message));
         }
         Ok(())
@@ -165,10 +165,10 @@ impl Inner {
 
 fn remove_layers(disk: &Disk) -> Result<(), DriverError> {
     let directory = disk.first.parent().unwrap_or(&disk.first);
-    for file in std::fs::read_dir(directory).map_err(io("what is left of a copy"))? {
-        let path = file.map_err(io("what is left of a copy"))?.path();
+    for file in std::fs::read_dir(directory).map_err(io("the files of an earlier copy"))? {
+        let path = file.map_err(io("the files of an earlier copy"))?.path();
         if layer::of(&path).0 == disk.first {
-            std::fs::remove_file(path).map_err(io("what is left of a copy"))?;
+            std::fs::remove_file(path).map_err(io("the files of an earlier copy"))?;
         }
     }
     Ok(())

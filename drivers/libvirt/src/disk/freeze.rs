@@ -49,7 +49,7 @@ impl Inner {
         let far = far.map_err(|error| self.failed(&error))?;
         let begun = Instant::now();
         if let Err(error) = domain.qemu_agent_command(FREEZE, PATIENCE_S, 0) {
-            tracing::info!(%vm, %error, "the guest's agent does not freeze its file systems");
+            tracing::info!(%vm, %error, "the guest agent failed to freeze the file systems");
             // The freeze may still take effect late.
             return if thaw(&far) { Ok(None) } else { Err(self.failed(&error)) };
         }
@@ -76,7 +76,7 @@ impl Frozen {
 pub(crate) fn thaw(domain: &Domain) -> bool {
     let thawed = domain.qemu_agent_command(THAW, PATIENCE_S, 0);
     if let Err(error) = &thawed {
-        tracing::warn!(%error, "the guest's agent does not thaw its file systems");
+        tracing::warn!(%error, "the guest agent failed to thaw the file systems");
     }
     thawed.is_ok()
 }

@@ -110,7 +110,7 @@ impl Disk {
             (first, layer) if first == self.first => Ok(Some(layer)),
             _ => {
                 let message =
-                    format!("{} rests on {}, which is unknown", file.display(), below.display());
+                    format!("{} has the unknown backing file {}", file.display(), below.display());
                 Err(DriverError::new(ErrorKind::Permanent, message))
             }
         }

@@ -50,7 +50,7 @@ fn marks(copy: &Disk) -> Result<Vec<Fence>, DriverError> {
 pub(crate) fn set(copy: &Disk, fence: Fence) -> Result<(), DriverError> {
     let directory = copy.first.parent().unwrap_or(&copy.first);
     std::fs::create_dir_all(directory).map_err(io("the directory of a disk's copy"))?;
-    File::create(mark(copy, fence)).map_err(io("the mark of a disk's copy"))?;
+    File::create(mark(copy, fence)).map_err(io("the marker of a disk's copy"))?;
     sync(directory)?;
     directory.parent().map_or(Ok(()), sync)
 }
@@ -67,7 +67,7 @@ pub(crate) fn counts(copy: &Disk, fence: Fence) -> Result<bool, DriverError> {
         match std::fs::rename(mark(copy, *older), mark(copy, fence)) {
             // The previous owner has just removed the marker.
             Err(error) if error.kind() == Io::NotFound => return counts(copy, fence),
-            taken => taken.map_err(io("the mark of a disk's copy"))?,
+            taken => taken.map_err(io("the marker of a disk's copy"))?,
         }
     }
     Ok(marks.is_empty() && copy.first.try_exists().map_err(io("the copy of a disk"))?)
@@ -77,10 +77,10 @@ pub(crate) fn counts(copy: &Disk, fence: Fence) -> Result<bool, DriverError> {
 pub(crate) fn clear(copy: &Disk, fence: Fence) -> Result<(), DriverError> {
     match std::fs::remove_file(mark(copy, fence)) {
         Err(error) if error.kind() == Io::NotFound => {
-            let message = "the copy of the disk was given up by another owner";
+            let message = "another owner has cancelled the disk copy";
             Err(DriverError::new(ErrorKind::Fenced, message))
         }
-        Err(error) => Err(io("the mark of a disk's copy")(error)),
+        Err(error) => Err(io("the marker of a disk's copy")(error)),
         Ok(()) => sync(copy.first.parent().unwrap_or(&copy.first)),
     }
 }

@@ -147,7 +147,7 @@ impl Inner {
             match held {
                 Held::Frozen if !self.listens(&domain)? => return Ok(()),
                 Held::Frozen if !thaw(&domain) => {
-                    let message = "the guest's agent does not thaw its file systems";
+                    let message = "the guest agent failed to thaw the file systems";
                     return Err(DriverError::new(ErrorKind::Transient, message));
                 }
                 Held::Frozen => {}
@@ -172,7 +172,7 @@ impl Inner {
             && block_job::of(domain, &disk.target)?.is_some()
             && let Err(error) = block_job::end(domain, &disk.target, true)
         {
-            tracing::info!(file = %file.display(), %error, "a merge begins anew");
+            tracing::info!(file = %file.display(), %error, "the pivot failed; restarting the merge");
             block_job::stop(domain, &disk.target)?;
         }
         // QEMU's open files show which layer it writes. libvirt may not know yet.

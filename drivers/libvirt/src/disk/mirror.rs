@@ -97,7 +97,7 @@ impl Inner {
         let Some(copying) = copying else { return Ok(Next::Copy(guest.found, parts)) };
         if copying.is_mirrored.swap(true, Ordering::Relaxed) {
             let message =
-                "QEMU has given up copying the disk; see whether there is room where it goes";
+                "QEMU aborted the disk copy; check the free space at the destination";
             return Err(DriverError::new(ErrorKind::Transient, message));
         }
         for (part, (disk, top)) in parts.iter().zip(&disks) {
@@ -151,7 +151,7 @@ impl Inner {
             self.chores.add(vm);
             self.let_go(vm, record)?;
             if !mark::counts(to, record.fence)? {
-                let message = "QEMU has not gone over to the copy of the disk";
+                let message = "QEMU did not switch to the copy of the disk";
                 return Err(DriverError::new(ErrorKind::Transient, message));
             }
         }
@@ -176,7 +176,7 @@ impl Inner {
         if let Some(disk) = live::disks(domain)?.into_iter().find(is_it)
             && let Err(error) = block_job::end(domain, &disk.target, true)
         {
-            tracing::info!(file = %crossing.to.display(), %error, "the copying of a disk begins anew");
+            tracing::info!(file = %crossing.to.display(), %error, "the pivot failed; restarting the disk copy");
             block_job::end(domain, &disk.target, false)?;
         }
         // QEMU's open files show which copy it writes. libvirt may not know yet.
@@ -191,7 +191,7 @@ impl Inner {
             (false, true) if mark::counts(&copy, record.fence)? => {}
             (false, true) => mark::clear(&copy, record.fence)?,
             (true, true) | (false, false) => {
-                let message = "QEMU is still going over to the copy of a disk";
+                let message = "QEMU is still switching to the copy of a disk";
                 return Err(DriverError::new(ErrorKind::Transient, message));
             }
         }

@@ -33,7 +33,7 @@ impl Inner {
             }
         }
         if let Err(error) = disk::keep_base(&place) {
-            tracing::debug!(vm = %order.vm, %error, "the image cannot be held");
+            tracing::debug!(vm = %order.vm, %error, "cannot hard-link the backing image");
         }
         self.free_layers_of(origin.vm)
     }

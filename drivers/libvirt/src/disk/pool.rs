@@ -69,7 +69,7 @@ impl Pools {
         let id = order.pool.ok_or_else(|| {
             DriverError::new(
                 ErrorKind::Protocol,
-                format!("the order does not identify pool {name}"),
+                format!("the request has no id for pool {name}"),
             )
         })?;
         Ok(Some(pool::directory_of(self.mounted(name, id)?, order.vm, order.disks.copy)))

@@ -203,7 +203,7 @@ impl Inner {
             | Observed::Incoming
             | Observed::Arrived
             | Observed::Stopped(Ended::Migrated) => {
-                return conflict("the VM's disks are not here, or are just coming or going");
+                return conflict("the VM's disks are not on this host, or are being migrated");
             }
         };
         if record.at_rest || runs && record.sending {
@@ -249,7 +249,7 @@ impl Inner {
             None => directory,
         };
         let to = to.join(from.file_name().unwrap_or_default());
-        std::fs::copy(&from, &to).map_err(io("what the VM's UEFI remembers"))?;
+        std::fs::copy(&from, &to).map_err(io("the VM's UEFI variables"))?;
         self.own_if_pooled(&to)?;
         sync(&to)
     }
@@ -270,7 +270,7 @@ impl Inner {
         let begun = Instant::now();
         while !copies.iter().all(|copying| copying.call_off()) {
             if begun.elapsed() > PATIENCE {
-                let message = "the copying of the VM's disks does not stop";
+                let message = "timed out cancelling the copy of the VM's disks";
                 return Err(DriverError::new(ErrorKind::Transient, message));
             }
             std::thread::sleep(LOOK);

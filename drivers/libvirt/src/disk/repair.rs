@@ -75,7 +75,7 @@ impl Inner {
             return Ok(());
         }
         let message =
-            "libvirt has lost track of a snapshot of the VM; if this lasts, stop and start the VM";
+            "libvirt has lost track of a snapshot of the VM; if this persists, stop and start the VM";
         Err(DriverError::new(ErrorKind::Transient, message))
     }
 
@@ -94,7 +94,8 @@ impl Inner {
         }
         let graph = BlockGraph::read(domain)?;
         if !repair.files.iter().all(|file| graph.file(file).is_some_and(OpenFile::is_top)) {
-            let message = "the guest is paused until libvirt has repeated a snapshot; if this lasts, kill and start the VM";
+            let message = "the guest is paused until libvirt has repeated a snapshot; if this persists, kill and \
+                           start the VM";
             return Err(DriverError::new(ErrorKind::Transient, message));
         }
         if repair.resumes {

@@ -228,8 +228,8 @@ struct Freezing {
 }
 
 fn not_frozen() -> DriverError {
-    let message = "the guest's file systems cannot be frozen: it is paused, or its agent does not answer; install and start \
-                   qemu-guest-agent in the guest, or take the snapshot without that";
+    let message = "the guest's file systems cannot be frozen: it is paused, or its agent does not respond; install \
+                   and start qemu-guest-agent in the guest, or take the snapshot without freezing";
     DriverError::new(ErrorKind::Transient, message)
 }
 

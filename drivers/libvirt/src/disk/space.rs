@@ -1,5 +1,5 @@
 //! Detects whether a guest's disk error was caused by a full file system.
-#![allow(unsafe_code, reason = "a call of libvirt that the virt crate has not")]
+#![allow(unsafe_code, reason = "the virt crate lacks this libvirt call")]
 
 use std::ffi::c_void;
 

@@ -40,7 +40,7 @@ impl Inner {
     }
 
     pub(crate) fn ownership(&self) -> Result<Ownership, DriverError> {
-        owner::read(self.state()).map_err(io("the owner's mark"))
+        owner::read(self.state()).map_err(io("the owner file"))
     }
 
     /// Makes `owner` the owner of all disks on this host.
@@ -49,10 +49,10 @@ impl Inner {
         for entry in std::fs::read_dir(&self.instances).map_err(io("the directory of VMs"))? {
             let instance = entry.map_err(io("the directory of VMs"))?.path();
             if let Err(error) = disk::keep_base(&instance) {
-                tracing::warn!(body = %instance.display(), %error, "the image that its disk rests on may go");
+                tracing::warn!(body = %instance.display(), %error, "cannot link the image; it may get deleted");
             }
         }
-        owner::write(self.state(), owner).map_err(io("the owner's mark"))
+        owner::write(self.state(), owner).map_err(io("the owner file"))
     }
 
     /// Fails if disks that a guest may have written are missing, so that they are not recreated empty.
@@ -88,7 +88,7 @@ impl Inner {
             write_note(aside, domain.as_ref(), &directory, &kept)
                 .map_err(io("the description of the orphaned disks"))?;
             move_to(&directory, &kept).map_err(io("the directory of the orphaned disks"))?;
-            tracing::warn!(vm = %id, disks = %kept.display(), why = aside.why, "disks are set aside");
+            tracing::warn!(vm = %id, disks = %kept.display(), why = aside.why, "kept orphaned disks");
         }
         self.release(id, fence)
     }

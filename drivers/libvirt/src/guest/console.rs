@@ -173,7 +173,7 @@ fn remember(log: &Path, place: Place) {
     let new = path.with_extension("tmp");
     let written = std::fs::write(&new, text).and_then(|()| std::fs::rename(&new, &path));
     if let Err(error) = written {
-        tracing::debug!(path = %path.display(), %error, "where a console's log is was not noted");
+        tracing::debug!(path = %path.display(), %error, "cannot save the console log's offsets");
     }
 }
 

@@ -93,7 +93,7 @@ impl Process {
             && self.is_alive()
             && let Err(error) = pidfd_send_signal(&process, signal)
         {
-            tracing::debug!(pid = self.pid, %error, "a guest's process cannot be ended from here");
+            tracing::debug!(pid = self.pid, %error, "cannot signal the guest's process");
         }
     }
 }
@@ -158,7 +158,7 @@ mod tests {
         Process { began: process.began + 1, ..process }.kill();
         assert!(!process.ends_within(Duration::from_millis(20)));
         assert!(process.end());
-        assert!(process.end(), "it may be asked again");
+        assert!(process.end(), "the call is idempotent");
         child.wait().unwrap();
     }
 }

@@ -20,7 +20,7 @@ impl Inner {
         if socket.exists() {
             return Ok(socket);
         }
-        let message = "the guest has had no screen since its start; reboot the VM to give it one";
+        let message = "the guest was started without a screen; reboot the VM to give it one";
         Err(DriverError::new(ErrorKind::Conflict, message))
     }
 
@@ -54,7 +54,7 @@ fn take(connect: &Connect, domain: &Domain) -> Result<Vec<u8>, Untaken> {
     let received = if kind == PNG {
         receive(&stream)
     } else {
-        Err(Untaken::Unusable(format!("the host's QEMU takes pictures as {kind}, not as {PNG}")))
+        Err(Untaken::Unusable(format!("the host's QEMU takes screenshots as {kind}, not as {PNG}")))
     };
     match received {
         Ok(picture) => stream.finish().map(|()| picture).map_err(Untaken::Libvirt),
@@ -74,7 +74,7 @@ fn receive(stream: &Stream) -> Result<Vec<u8>, Untaken> {
             return Ok(picture);
         }
         if picture.len() + count > PICTURE_BYTES_MAX {
-            let message = format!("the picture has more than {PICTURE_BYTES_MAX} bytes");
+            let message = format!("the screenshot is larger than {PICTURE_BYTES_MAX} bytes");
             return Err(Untaken::Unusable(message));
         }
         picture.extend_from_slice(&piece[..count]);

@@ -1,5 +1,5 @@
 //! QEMU's block jobs: merging a layer into its backing layer, and mirroring. The virt crate lacks these calls.
-#![allow(unsafe_code, reason = "calls of libvirt that the virt crate has not")]
+#![allow(unsafe_code, reason = "the virt crate lacks these libvirt calls")]
 
 use std::{
     ffi::{CString, NulError},
@@ -131,7 +131,7 @@ pub(crate) fn stop(domain: &Domain, disk: &str) -> Result<(), DriverError> {
         && let Err(error) = block_graph::reopen_read_only(domain, &attached)
     {
         // Another QEMU that needs the layer will get a lock error.
-        tracing::warn!(disk, %error, "QEMU still has a layer open for writing that it only reads");
+        tracing::warn!(disk, %error, "cannot reopen a backing layer read-only");
     }
     Ok(())
 }

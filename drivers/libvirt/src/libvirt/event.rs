@@ -103,7 +103,7 @@ pub(crate) fn start() -> Result<()> {
     std::thread::Builder::new().name("libvirt-events".to_owned()).spawn(|| {
         loop {
             if let Err(error) = event::event_run_default_impl() {
-                tracing::warn!(%error, "libvirt's event loop");
+                tracing::warn!(%error, "libvirt's event loop failed");
                 std::thread::sleep(std::time::Duration::from_secs(1));
             }
         }
@@ -188,7 +188,7 @@ mod tests {
     fn shutdown_cause_is_kept_until_the_next_start() {
         let (news, vm) = (News::new(), VmId::from_u128(7));
         let down = |detail| news.note(vm, sys::VIR_DOMAIN_EVENT_SHUTDOWN, detail);
-        assert!(!news.was_ended_by_host(vm), "nothing was heard of it");
+        assert!(!news.was_ended_by_host(vm), "there was no event");
         down(sys::VIR_DOMAIN_EVENT_SHUTDOWN_HOST);
         news.note(vm, sys::VIR_DOMAIN_EVENT_STOPPED, sys::VIR_DOMAIN_EVENT_STOPPED_SHUTDOWN);
         assert!(news.was_ended_by_host(vm));

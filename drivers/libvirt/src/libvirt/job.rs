@@ -1,5 +1,5 @@
 //! Statistics of a domain's job. The virt crate's wrapper treats a null pointer as an array when there is no job.
-#![allow(unsafe_code, reason = "calls of libvirt that the virt crate has not, or not soundly")]
+#![allow(unsafe_code, reason = "the virt crate lacks sound wrappers for these calls")]
 
 use std::{collections::BTreeMap, ffi::CStr};
 

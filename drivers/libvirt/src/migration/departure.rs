@@ -29,7 +29,7 @@ impl Inner {
                 }
             } else if volume::is_one(&disk.file) {
                 return refused(
-                    "the VM has a volume that lies on this host; detach the volume before the VM is migrated",
+                    "the VM has a volume that is stored on this host; detach the volume before the VM is migrated",
                 );
             } else {
                 let disk = Disk::own(layer::of(&disk.file).0);

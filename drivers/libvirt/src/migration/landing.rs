@@ -208,7 +208,7 @@ fn text_of(path: &Path) -> Result<&str, DriverError> {
 }
 
 fn protocol(error: &dyn std::fmt::Display) -> DriverError {
-    DriverError::new(ErrorKind::Protocol, format!("where the guest lands: {error}"))
+    DriverError::new(ErrorKind::Protocol, format!("cannot adapt the definition to the target host: {error}"))
 }
 
 #[cfg(test)]

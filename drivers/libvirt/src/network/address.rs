@@ -74,7 +74,7 @@ fn is_reached(address: &IpAddr) -> bool {
 }
 
 /// Lists IP addresses with their NIC's MAC address. The virt crate's wrapper for this call leaks memory.
-#[allow(unsafe_code, reason = "what libvirt allocates is to be freed")]
+#[allow(unsafe_code, reason = "frees memory that libvirt allocates")]
 fn interfaces(domain: &Domain, source: u32) -> Result<Vec<(String, IpAddr)>, Error> {
     let text = |text: *const std::ffi::c_char| {
         // SAFETY: libvirt's strings end with a NUL and live until they are freed below.

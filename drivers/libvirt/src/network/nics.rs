@@ -102,7 +102,7 @@ impl Inner {
                 self.unplug(
                     domain,
                     &Interface::text(card)?,
-                    &format!("card {}", card.mac),
+                    &format!("NIC {}", card.mac),
                     || Ok(live::cards(domain)?.contains(card)),
                 )?;
             }
@@ -136,7 +136,7 @@ impl Inner {
         let asked = domain.detach_device_flags(device, virt::sys::VIR_DOMAIN_AFFECT_LIVE);
         if is_there()? {
             if let Err(error) = asked {
-                tracing::info!(what, %error, "the guest is not asked for a device");
+                tracing::info!(what, %error, "the request to detach a device failed");
             }
             return Err(not_released(what));
         }
@@ -148,7 +148,7 @@ impl Inner {
 /// Only logs a failure to update the persistent definition: it is informational until the next start rewrites it.
 fn note_change(changed: Result<(), virt::error::Error>) {
     if let Err(error) = changed {
-        tracing::debug!(%error, "a guest's definition at rest is not as it is now");
+        tracing::debug!(%error, "cannot update the guest's persistent definition");
     }
 }
 

@@ -107,7 +107,7 @@ fn a_record_is_forgotten_when_no_late_call_can_come() {
     [there, gone, called].into_iter().for_each(write);
     let (mut idle, instances) = (Idle::default(), BTreeSet::from([there]));
     assert_eq!(idle.round(&records, &instances), []);
-    assert_eq!(idle.round(&records, &instances), [], "that was a moment ago");
+    assert_eq!(idle.round(&records, &instances), [], "the last sweep was too recent");
     let pass = |idle: &mut Idle| idle.since = idle.since.unwrap().checked_sub(KEPT);
     pass(&mut idle);
     std::thread::sleep(Duration::from_millis(20));

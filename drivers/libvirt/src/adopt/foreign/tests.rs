@@ -49,7 +49,7 @@ fn a_plain_domain_is_a_vm_and_loses_nothing() {
     ];
     let found = found(Q35, &devices.concat(), "");
     assert_eq!((found.lost, found.obstacles), (Vec::new(), Vec::new()));
-    assert_eq!(found.disks, ["/a/system.qcow2", "/a/data.qcow2"], "what it boots from comes first");
+    assert_eq!(found.disks, ["/a/system.qcow2", "/a/data.qcow2"], "the boot disk must come first");
     let macs: Vec<String> = found.macs.iter().map(ToString::to_string).collect();
     assert_eq!(macs, ["52:54:00:aa:00:01", "52:54:00:aa:00:02"]);
     let bridge = |name| Nic { network: Network::Bridge(Name::new(name).unwrap()) };
@@ -70,11 +70,11 @@ fn unsupported_settings_are_listed_as_lost() {
     };
     let virtio = "<model type='virtio'/>";
     let cases: [(&str, String, &str, &[&str]); 14] = [
-        (Q35, "<hostdev/><hostdev/>".to_owned(), "", &["devices of its host (hostdev)"]),
+        (Q35, "<hostdev/><hostdev/>".to_owned(), "", &["its passthrough devices (hostdev)"]),
         (Q35, "<rng/>".to_owned(), "", &["its devices <rng>"]),
-        (Q35, "<graphics/><graphics/>".to_owned(), "", &["its several screens"]),
+        (Q35, "<graphics/><graphics/>".to_owned(), "", &["its additional screens"]),
         (Q35, "<emulator>/opt/my-qemu</emulator>".to_owned(), "", &["its emulator my-qemu"]),
-        (Q35, card("direct", virtio), "", &["the network of its card"]),
+        (Q35, card("direct", virtio), "", &["the network of its NIC"]),
         (
             Q35,
             card("bridge", "<source bridge='br0'/><model type='e1000'/>"),
@@ -101,7 +101,7 @@ fn unsupported_settings_are_listed_as_lost() {
             "<os><type machine='pc-i440fx-7.2'>hvm</type><loader type='pflash'/></os>",
             String::new(),
             "",
-            &["machine type pc-i440fx-7.2", "what its UEFI remembers"],
+            &["machine type pc-i440fx-7.2", "its UEFI variables"],
         ),
         (Q35, "<tpm><backend type='passthrough'/></tpm>".to_owned(), "", &["its TPM"]),
     ];

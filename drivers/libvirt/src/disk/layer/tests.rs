@@ -189,7 +189,7 @@ impl World {
         assert_eq!(
             self.read(&self.inodes(top)),
             self.now,
-            "{what}: whoever starts has lost writes"
+            "{what}: a guest that starts now has lost writes"
         );
         assert!(self.stack().is_whole(), "{what}");
         for (layer, content) in &self.kept {
@@ -222,7 +222,7 @@ fn nothing_is_lost_whatever_is_interrupted() {
                 }
                 3 => {
                     world.keep();
-                    "what was interrupted is tried again"
+                    "an interrupted snapshot is retried"
                 }
                 4 => {
                     world.roll_back();
