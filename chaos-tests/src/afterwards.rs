@@ -62,22 +62,22 @@ impl Afterwards {
         // The extra node cannot be removed until the leader can reach the nodes that have returned.
         let begun = Instant::now();
         while !extra_node::leave(site, &load.patient).await? {
-            ensure!(begun.elapsed() < HEALING, "the node that comes and goes stays");
+            ensure!(begun.elapsed() < HEALING, "the extra node cannot be removed");
             tokio::time::sleep(Duration::from_millis(200)).await;
         }
         set_setting(&load.patient, VOTERS, votes_max(site.nodes()))
             .await
-            .context("a fresh setting")?;
+            .context("cannot change a setting")?;
         self.upgrade(site).await?;
         site.cluster.await_voters(site.nodes()).await?;
-        let last = registers.write_one(load).await.context("a fresh write")?;
-        let watchers = watchers.take().context("there are watchers until then")?;
+        let last = registers.write_one(load).await.context("cannot write to a register")?;
+        let watchers = watchers.take().context("the watchers were stopped already")?;
         for behind in watchers.end(last).await {
             self.complain("watch", behind);
         }
         for node in 0..site.nodes() {
             if let Err(silent) = registers.read_all(load, node).await {
-                self.complain(&silent, format!("n{} did not answer", node + 1));
+                self.complain(&silent, format!("n{} did not respond", node + 1));
             }
         }
         queue::read_outcomes(load).await.context("operations cannot be listed")?;
@@ -115,7 +115,7 @@ impl Afterwards {
             if versions.iter().all(|version| *version == Some(PROTOCOL_VERSION)) {
                 return Ok(());
             }
-            ensure!(begun.elapsed() < HEALING, "these protocols are in force: {versions:?}");
+            ensure!(begun.elapsed() < HEALING, "the nodes use protocols {versions:?}");
             tokio::time::sleep(Duration::from_millis(200)).await;
         }
     }
@@ -190,11 +190,11 @@ async fn agree(site: &Site) -> Result<()> {
             met.push(one.drain(..).flatten().collect());
             ensure!(
                 chains.len() == 1,
-                "at {} nodes hold different histories: {chains:?}",
+                "nodes have different histories at revision {}: {chains:?}",
                 view.revision
             );
         }
-        ensure!(begun.elapsed() < HEALING, "only these were seen at the same revisions: {met:?}");
+        ensure!(begun.elapsed() < HEALING, "only these groups of nodes were compared: {met:?}");
         tokio::time::sleep(Duration::from_millis(20)).await;
     }
     Ok(())

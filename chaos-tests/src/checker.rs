@@ -96,7 +96,7 @@ impl Compared {
             (lives, "VMs"),
             (executions, "executions"),
             (real, "executions of real guests"),
-            (real_lives, "VMs with real guests in the end"),
+            (real_lives, "VMs with real guests at the end"),
             (moved, "VMs on several hosts"),
             (operations, "operations"),
             (backups, "backups"),
@@ -113,10 +113,10 @@ impl fmt::Display for Compared {
         let Compared { appended, operations, backups, restored, watched, .. } = self;
         let Compared { listed, repeated, forgotten, refusals, .. } = self;
         writeln!(f, "{keys} registers, listed {listed} times, {appended} appended to lists")?;
-        writeln!(f, "{repeated} requests repeated, {forgotten} of them after they were forgotten")?;
+        writeln!(f, "{repeated} requests repeated, {forgotten} of them after their id had expired")?;
         writeln!(f, "{grants} grants of locks, {refusals} refusals")?;
         writeln!(f, "{lives} VMs, executed {executions} times, {moved} of them on several hosts")?;
-        writeln!(f, "{real} of these times by real hosts, {real_lives} VMs there in the end")?;
+        writeln!(f, "{real} executions on real hosts, {real_lives} VMs there at the end")?;
         write!(f, "{operations} operations, {backups} backups, {restored} registers restored, ")?;
         write!(f, "{watched} events sent to watchers")
     }

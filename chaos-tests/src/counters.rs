@@ -46,7 +46,7 @@ pub struct Lost {
 impl fmt::Display for Lost {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Lost { vm, value, acknowledged, attempted } = self;
-        write!(f, "{vm} holds {value:?}; acknowledged was {acknowledged}, attempted {attempted}")
+        write!(f, "{vm} holds {value:?}; acknowledged {acknowledged}, attempted {attempted}")
     }
 }
 

@@ -280,7 +280,7 @@ impl Site {
         let mut all = std::mem::take(&mut self.wrong);
         for node in (0..self.nodes()).filter(|node| !self.taken.contains(node)) {
             if let Some(status) = self.cluster.ended(node) {
-                all.push((node, format!("it ended by itself: {status}")));
+                all.push((node, format!("it exited by itself: {status}")));
                 self.cluster.kill(node)?;
                 self.cluster.run(node)?;
             }

@@ -2,7 +2,7 @@
 #![allow(
     clippy::print_stdout,
     clippy::print_stderr,
-    reason = "what a run tells belongs to the terminal"
+    reason = "a run reports to the terminal"
 )]
 
 use std::{
@@ -21,7 +21,7 @@ use novacron_chaos_tests::{
     simulate,
 };
 
-/// Clusters of real processes under real faults, and what must hold whatever befalls them.
+/// Runs clusters of real processes under faults, and checks their invariants.
 #[derive(Parser)]
 #[command(version)]
 struct Cli {
@@ -31,24 +31,24 @@ struct Cli {
 
 #[derive(Subcommand)]
 enum Command {
-    /// One run: faults of every kind at random, several at once.
+    /// Run one test with random faults of every kind, several at a time.
     Run(Run),
-    /// A run once more, with the same draws; who leads when a fault comes is up to the cluster.
+    /// Repeat a run with the same random choices. The leaders may differ.
     Replay {
-        /// What the run said that it was.
+        /// The seed that the run printed.
         seed: u64,
         #[command(flatten)]
         options: Options,
     },
-    /// One run for each bug that can be planted, until it is noticed.
+    /// Inject each known bug in turn, and run until it is detected.
     Planted(Planted),
-    /// Machines are rented from five simulated providers while each has every fault and nodes die; needs no root.
+    /// Rent machines from five simulated providers, under every cloud fault and node kills. Needs no root.
     Rent(Renting),
-    /// Clusters in a simulated world, one for each seed.
+    /// Simulate clusters deterministically, one for each seed.
     Simulate(Simulate),
-    /// Runs that are summed until faults have struck for so long; it goes on where it was left.
+    /// Repeat runs up to a total time under faults. Resumes an interrupted series.
     Soak(Soaking),
-    /// Judges a history that was kept.
+    /// Check a saved history.
     Judge {
         /// A `history.jsonl`.
         history: PathBuf,
@@ -57,7 +57,7 @@ enum Command {
 
 #[derive(Args)]
 struct Soaking {
-    /// How long faults are to strike in all, hours.
+    /// The total time under faults, hours.
     #[arg(long)]
     hours: f64,
     /// How long each run is, minutes.
@@ -66,23 +66,23 @@ struct Soaking {
     /// How many nodes.
     #[arg(long, default_value_t = 5, value_parser = clap::value_parser!(u8).range(5..=9))]
     nodes: u8,
-    /// The program of an earlier version that all nodes of each run begin with; they are upgraded one by one.
+    /// The binary of an earlier version that the nodes of each run start with; they are upgraded one by one.
     #[arg(long, value_name = "NOVACRON")]
     previous: Option<PathBuf>,
-    /// Where to keep what comes out, and what there is so far.
+    /// The output directory, which also has the results so far.
     #[arg(long, default_value = "target/soak")]
     out: PathBuf,
 }
 
 #[derive(Args)]
 struct Renting {
-    /// What the choices are made from; another one each time without it.
+    /// The seed of all random choices; random by default.
     #[arg(long)]
     seed: Option<u64>,
-    /// How many VMs are made.
+    /// How many VMs to create.
     #[arg(long, default_value_t = 1_000)]
     vms: usize,
-    /// What is broken on purpose; the run ends when that is noticed, and fails when it is not.
+    /// The bug to inject. The run ends when it is detected, and fails if it is not.
     #[arg(long = "break", value_name = "WHAT", value_parser = bug, default_value = "nothing")]
     bug: InjectedBug,
     /// Where to keep the history.
@@ -92,45 +92,45 @@ struct Renting {
 
 #[derive(Args)]
 struct Simulate {
-    /// What the choices of the first are made from; another one each time without it.
+    /// The first seed; random by default.
     #[arg(long)]
     seed: Option<u64>,
     /// How many seeds, one after the other.
     #[arg(long, default_value_t = 1)]
     count: u64,
-    /// End with the first seed that is not well.
+    /// Stop at the first seed that fails.
     #[arg(long)]
     stop_at_first: bool,
     /// How many nodes.
     #[arg(long, default_value_t = 5, value_parser = clap::value_parser!(u8).range(3..=9))]
     nodes: u8,
-    /// For how many seconds of simulated time faults strike.
+    /// How long to inject faults, seconds of simulated time.
     #[arg(long, default_value_t = 60)]
     seconds: u64,
-    /// What is broken on purpose: then some seed must notice.
+    /// The bug to inject. Some seed must then detect it.
     #[arg(long = "break", value_name = "WHAT", value_parser = bug, default_value = "nothing")]
     bug: InjectedBug,
-    /// Where to write everything that happens, line by line; for one seed.
+    /// The file for the trace, one event per line. Only for one seed.
     #[arg(long)]
     trace: Option<PathBuf>,
-    /// This is the process that simulates, in the environment that was made for it.
+    /// Marks the child process that runs the simulation.
     #[arg(long, hide = true)]
     inside: bool,
 }
 
 #[derive(Args)]
 struct Planted {
-    /// For how many seconds of faults each may go unnoticed.
+    /// How long each bug may stay undetected, seconds under faults.
     #[arg(long, default_value_t = 600)]
     seconds: u64,
-    /// Where to keep what comes out.
+    /// The output directory.
     #[arg(long, default_value = "target/chaos")]
     out: PathBuf,
 }
 
 #[derive(Args)]
 struct Run {
-    /// What the choices are made from; another one each time without it.
+    /// The seed of all random choices; random by default.
     #[arg(long)]
     seed: Option<u64>,
     #[command(flatten)]
@@ -142,13 +142,13 @@ struct Options {
     /// How many nodes.
     #[arg(long, default_value_t = 5, value_parser = clap::value_parser!(u8).range(5..=9))]
     nodes: u8,
-    /// For how many seconds faults strike.
+    /// How long to inject faults, seconds.
     #[arg(long, default_value_t = 300)]
     seconds: u64,
-    /// The program of an earlier version that all nodes begin with; they are upgraded one by one.
+    /// The binary of an earlier version that all nodes start with; they are upgraded one by one.
     #[arg(long, value_name = "NOVACRON")]
     previous: Option<PathBuf>,
-    /// What is broken on purpose; the run ends when that is noticed, and fails when it is not.
+    /// The bug to inject. The run ends when it is detected, and fails if it is not.
     #[arg(long = "break", value_name = "WHAT", value_parser = bug, default_value = "nothing")]
     bug: InjectedBug,
     /// Where to keep the history, the summary and the page.
@@ -173,7 +173,7 @@ async fn main() -> ExitCode {
     match execute(Cli::parse().command).await {
         Ok(code) => code,
         Err(error) => {
-            println!("there was no run: {error:#}");
+            println!("the run was aborted: {error:#}");
             ExitCode::from(2)
         }
     }
@@ -192,7 +192,7 @@ async fn execute(command: Command) -> Result<ExitCode> {
                 println!("{bug}");
                 let options = Options { nodes: 5, seconds, previous: None, bug, out: out.clone() };
                 if make(fastrand::u64(..), options).await? != ExitCode::SUCCESS {
-                    println!("{bug} was not noticed");
+                    println!("{bug} was not detected");
                     code = ExitCode::FAILURE;
                 }
             }
@@ -203,7 +203,7 @@ async fn execute(command: Command) -> Result<ExitCode> {
             let bug = InjectedBug::RetryWithoutLooking;
             println!("{bug}");
             if make_rented(Renting { seed: None, vms: 20, bug, out }).await? != ExitCode::SUCCESS {
-                println!("{bug} was not noticed");
+                println!("{bug} was not detected");
                 code = ExitCode::FAILURE;
             }
             Ok(code)
@@ -239,7 +239,7 @@ fn simulate_apart(asked: &Simulate) -> Result<ExitCode> {
     }
     match lab::stopped_clocks() {
         Ok(stopped) => drop(apart.envs(stopped)),
-        Err(why) => eprintln!("a seed may not be the same run to the letter: {why}"),
+        Err(why) => eprintln!("a seed may not repeat exactly: {why}"),
     }
     if asked.bug == InjectedBug::Nothing {
         return Err(apart.exec().into());
@@ -248,7 +248,7 @@ fn simulate_apart(asked: &Simulate) -> Result<ExitCode> {
     // A leader panics if it finds a log shorter than before, and a second panic during unwinding aborts the process.
     let aborted = ended.signal() == Some(SIGABRT) && asked.bug == InjectedBug::NeverSyncs;
     let noticed = ended.code() == Some(1) || aborted;
-    println!("{} was {}noticed", asked.bug, if noticed { "" } else { "not " });
+    println!("{} was {}detected", asked.bug, if noticed { "" } else { "not " });
     Ok(if noticed { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 
@@ -304,7 +304,7 @@ fn simulate_all(asked: &Simulate) -> Result<ExitCode> {
         })
     })?;
     let bad = bad.into_inner();
-    println!("{bad} of {} seeds are not well", next.into_inner().min(first + asked.count) - first);
+    println!("{bad} of {} seeds failed", next.into_inner().min(first + asked.count) - first);
     Ok(if bad == 0 { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 
@@ -362,7 +362,7 @@ async fn make_rented(Renting { seed, vms, bug, out }: Renting) -> Result<ExitCod
 /// Returns this binary's directory, which has all the others.
 fn programs() -> Result<PathBuf> {
     let me = std::env::current_exe()?;
-    Ok(me.parent().context("this program lies nowhere")?.to_owned())
+    Ok(me.parent().context("this program has no directory")?.to_owned())
 }
 
 async fn summarize(seed: u64, options: Options) -> Result<Summary> {

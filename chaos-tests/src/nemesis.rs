@@ -175,7 +175,7 @@ impl Nemesis<'_> {
                 if course.under_way.is_some() {
                     self.mend(course, &mut storm).await?;
                 } else {
-                    self.strike(course, &mut storm).await?;
+                    self.inject(course, &mut storm).await?;
                 }
             }
             tokio::time::sleep(LOOK).await;
@@ -198,7 +198,7 @@ impl Nemesis<'_> {
         Ok(())
     }
 
-    async fn strike(&mut self, course: &mut Course, storm: &mut Storm) -> Result<()> {
+    async fn inject(&mut self, course: &mut Course, storm: &mut Storm) -> Result<()> {
         let turn = course.draw(&storm.missing());
         // The leader may have changed since the last poll.
         self.note_leader(storm).await?;
@@ -210,7 +210,7 @@ impl Nemesis<'_> {
         let nodes = if lacks_leader {
             Vec::new()
         } else {
-            fault.strike(self.site).await.with_context(|| format!("cannot strike {}", kind.name))?
+            fault.strike(self.site).await.with_context(|| format!("cannot inject {}", kind.name))?
         };
         if nodes.is_empty() {
             // Retry when a target is available.
@@ -220,7 +220,7 @@ impl Nemesis<'_> {
         }
         let leader = self.site.leader.is_some_and(|leader| nodes.contains(&leader));
         let named: Vec<String> = nodes.iter().map(|node| format!("n{}", node + 1)).collect();
-        let at_leader = if leader { ", the leader too" } else { "" };
+        let at_leader = if leader { ", including the leader" } else { "" };
         (self.tell)(&format!("{} at {}{at_leader}", kind.name, named.join(" ")));
         let strike = Strike {
             kind: kind.name,
@@ -239,7 +239,7 @@ impl Nemesis<'_> {
     async fn mend(&mut self, course: &mut Course, storm: &mut Storm) -> Result<()> {
         let Some((mut fault, mut strike)) = course.under_way.take() else { return Ok(()) };
         let proof = fault.mend(self.site).await;
-        match proof.with_context(|| format!("cannot mend {}", strike.kind))? {
+        match proof.with_context(|| format!("cannot heal {}", strike.kind))? {
             Ok(proof) => strike.proof = Some(proof),
             Err(doubt) => strike.doubt = Some(doubt),
         }

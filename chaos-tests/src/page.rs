@@ -100,7 +100,7 @@ fn bars(events: &[Event], end_ns: u64, top: usize, x: &impl Fn(u64) -> f64) -> S
         }
     }
     let most = done.iter().zip(&unknown).map(|(one, other)| one + other).max().unwrap_or(1).max(1);
-    let mut svg = format!("<text x=\"0\" y=\"{}\">answers, {most}/s</text>", top + 13);
+    let mut svg = format!("<text x=\"0\" y=\"{}\">responses, {most}/s</text>", top + 13);
     let foot = top as f64 + 5.0 + HEIGHT;
     for (second, (done, unknown)) in done.iter().zip(&unknown).enumerate() {
         let from = x(second as u64 * SECOND_NS);

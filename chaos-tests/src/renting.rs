@@ -113,7 +113,7 @@ pub async fn rent(plan: &RentingPlan, tell: impl Fn(&str) + Sync) -> Result<Rent
     }
     cloud.misbehave(plan.seed);
     let time = Duration::from_millis(TIME_MS.0 + TIME_MS.1 * plan.vms as u64);
-    tell(&format!("{} VMs are made within {time:.0?}", plan.vms));
+    tell(&format!("creating {} VMs within {time:.0?}", plan.vms));
     let mut clients = rentals::make(&load, plan.vms, &used, time, plan.seed);
     let is_whole = plan.vms >= VMS_WHOLE;
     let mut deaths = Deaths::new(plan.seed, is_whole);
@@ -129,18 +129,18 @@ pub async fn rent(plan: &RentingPlan, tell: impl Fn(&str) + Sync) -> Result<Rent
         () = rents_twice(&cloud) => tell("a machine was rented twice"),
         () = take_back(&cloud, plan.seed, &taken_back) => {}
         () = tell_progress(&load, &cloud, &tell) => {}
-        () = tokio::time::sleep(time + CALM) => tell("not all requests were answered in time"),
+        () = tokio::time::sleep(time + CALM) => tell("some requests timed out"),
     }
     clients.shutdown().await;
     let mut spared = if is_whole { cloud.spared() } else { Vec::new() };
-    spared.extend(deaths.spared().map(|vendor| format!("{vendor} [a node that dies]")));
+    spared.extend(deaths.spared().map(|vendor| format!("{vendor} [a node kill]")));
     if is_whole && taken_back.load(Ordering::Relaxed) == 0 {
-        spared.push("all providers [a spot machine that is taken back]".to_owned());
+        spared.push("all providers [a preemption]".to_owned());
     }
     cloud.calm();
     // A run that has failed already need not converge.
     if cloud.doubled() == 0 {
-        tell("nothing more goes wrong");
+        tell("all faults are stopped");
         for node in 0..NODES {
             if cluster.process_state(node).is_none() {
                 cluster.run(node)?;
@@ -148,7 +148,7 @@ pub async fn rent(plan: &RentingPlan, tell: impl Fn(&str) + Sync) -> Result<Rent
             cluster.await_ready(node).await?;
         }
         settle(&load, &cloud, &tell).await;
-        tell("all VMs are deleted");
+        tell("deleting all VMs");
         rentals::delete_all(&load, there(&operations(&history.events(), MODEL)).into_values())
             .await;
         settle(&load, &cloud, &tell).await;
@@ -171,7 +171,7 @@ pub async fn rent(plan: &RentingPlan, tell: impl Fn(&str) + Sync) -> Result<Rent
 async fn offer(cluster: &Cluster, cloud: &SimulatedCloud, each: usize, out: &Path) -> Result<()> {
     let credentials = out.canonicalize()?.join("credentials");
     std::fs::write(&credentials, "any text will do")?;
-    let credentials = credentials.to_str().context("a path is no text")?;
+    let credentials = credentials.to_str().context("the path is not UTF-8")?;
     cluster.novacron(0, &["secret", "init"])?;
     cluster.novacron(0, &["image", "create", IMAGE])?;
     for vendor in &VENDORS {
@@ -233,7 +233,7 @@ async fn tell_progress(load: &Load, cloud: &SimulatedCloud, tell: &(dyn Fn(&str)
         let (made, deleted) = (count(&rows, "create"), count(&rows, "delete"));
         let (passed, billed) = (begun.elapsed(), cloud.billed().len());
         tell(&format!(
-            "{passed:.0?}: {made} VMs made, {deleted} deleted, {billed} machines billed"
+            "{passed:.0?}: {made} VMs created, {deleted} deleted, {billed} machines billed"
         ));
     }
 }
@@ -248,8 +248,8 @@ async fn settle(load: &Load, cloud: &SimulatedCloud, tell: &(dyn Fn(&str) + Sync
         }
     };
     tokio::select! {
-        () = settled => tell(&format!("what is billed is what VMs want, after {:.0?}", begun.elapsed())),
-        () = tokio::time::sleep(CALM) => tell(&format!("it is not after {CALM:?}")),
+        () = settled => tell(&format!("billing matches the VMs after {:.0?}", begun.elapsed())),
+        () = tokio::time::sleep(CALM) => tell(&format!("billing differs after {CALM:?}")),
         () = tell_progress(load, cloud, tell) => {}
     }
     rentals::note_billed(load, cloud);
@@ -279,7 +279,7 @@ impl fmt::Display for Rented {
         let (seed, vms, undecided) = (plan.seed, plan.vms, undecided.len());
         writeln!(
             f,
-            "seed {seed}: {made} of {vms} VMs made, {deaths} times a node died that rented"
+            "seed {seed}: {made} of {vms} VMs created, {deaths} kills of nodes that rent"
         )?;
         write!(f, "violations {}, undecided {undecided}", violations.len())
     }

@@ -137,17 +137,17 @@ pub async fn run(plan: &Plan, tell: impl Fn(&str) + Sync) -> Result<Summary> {
     let mut after = Afterwards::default();
     // Once the injected bug is detected, the cluster need not converge.
     if noticed.is_none() {
-        tell("everything is mended");
+        tell("all faults are healed");
         users.rest().await;
         after.heal(&mut site, &mut users).await;
         after.read_logs(&site);
     }
     // Read the records before the restore, which loses nodes for good and makes guards end guests.
     if let Err(error) = note_instances(&hosts, &history) {
-        after.complain("hosts", format!("what they have written down cannot be read: {error:#}"));
+        after.complain("hosts", format!("cannot read their records: {error:#}"));
     }
     if plan.bug == InjectedBug::Nothing {
-        tell("a cluster begins again from the last backup");
+        tell("restoring the last backup");
         after.begin_again(&mut site, &users).await;
     }
     history.flush()?;
@@ -190,7 +190,7 @@ fn wrong_so_far(history: &History, storm: &Storm, hosts: &HostRecords) -> Vec<Vi
 fn import_guest(cluster: &Cluster, out: &Path) -> Result<()> {
     let kernel = out.canonicalize()?.join("idle-kernel");
     std::fs::write(&kernel, lab::idle_kernel())?;
-    let kernel = kernel.to_str().context("a path is no text")?;
+    let kernel = kernel.to_str().context("the path is not UTF-8")?;
     cluster.novacron(0, &["image", "create", GUEST, "--kernel", kernel]).map(drop)
 }
 

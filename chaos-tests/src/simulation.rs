@@ -149,14 +149,14 @@ struct Run {
 impl Run {
     /// Runs all phases. Fails if a node crashes or the cluster does not converge.
     fn through(&mut self, weather: &mut Weather, storm: Duration) -> Result<()> {
-        self.until(HEALING, "found a cluster", |nodes| nodes.all_are_up())?;
+        self.until(HEALING, "form", |nodes| nodes.all_are_up())?;
         let end = self.sim.elapsed() + storm;
         while self.sim.elapsed() < end {
             weather.pass(&mut self.sim, &self.nodes, &self.trace);
             self.step()?;
         }
         weather.clear(&mut self.sim, &self.nodes, &self.trace);
-        self.until(HEALING, "be well again", |nodes| nodes.all_are_up())?;
+        self.until(HEALING, "recover", |nodes| nodes.all_are_up())?;
         self.sleep();
         // Before they stop, clients repeat their earliest requests.
         self.nodes.stop();
@@ -177,7 +177,7 @@ impl Run {
         // A panicking task takes down its node's runtime.
         let step = catch_unwind(AssertUnwindSafe(|| self.sim.step()));
         let step = step.map_err(|_| anyhow!("a node panicked"))?;
-        step.map_err(|error| anyhow!("a node ended: {error}"))?;
+        step.map_err(|error| anyhow!("a node exited: {error}"))?;
         if now >= self.looked + LOOK {
             self.looked = now;
             self.nodes.inspect(&self.trace);
@@ -188,7 +188,7 @@ impl Run {
     fn until(&mut self, patience: Duration, what: &str, is: impl Fn(&Nodes) -> bool) -> Result<()> {
         let begun = self.sim.elapsed();
         while !is(&self.nodes) {
-            ensure!(self.sim.elapsed() < begun + patience, "it does not {what}: {}", self.nodes);
+            ensure!(self.sim.elapsed() < begun + patience, "cluster does not {what}: {}", self.nodes);
             self.step()?;
         }
         Ok(())
@@ -226,7 +226,7 @@ thread_local! {
     static PANICS: RefCell<Vec<String>> = RefCell::default();
 }
 
-#[allow(clippy::print_stderr, reason = "where panics are told")]
+#[allow(clippy::print_stderr, reason = "panics are reported on stderr")]
 fn watch_panics(seed: u64) {
     static WATCHED: Once = Once::new();
     SEED.set(seed);

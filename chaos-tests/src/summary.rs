@@ -219,23 +219,23 @@ impl Summary {
         for kind in &KINDS {
             let struck = self.faults.get(kind.name).cloned().unwrap_or_default();
             if struck.proven == 0 {
-                doubts.push(format!("{} never happened for certain", kind.name));
+                doubts.push(format!("{} has no evidence", kind.name));
             } else if struck.leader == 0 {
-                doubts.push(format!("{} never struck the leader", kind.name));
+                doubts.push(format!("{} never affected the leader", kind.name));
             }
         }
-        doubts.extend(self.compared.lacking().map(|what| format!("no {what} were compared")));
+        doubts.extend(self.compared.lacking().map(|what| format!("no {what} were checked")));
         // In a run this long, half of the kept requests are old enough to have expired.
         if self.storm_s > 2 * REQUEST_WINDOW_MS / 1_000 && self.compared.forgotten == 0 {
-            doubts.push("no request was repeated after it was forgotten".to_owned());
+            doubts.push("no request was repeated after its id had expired".to_owned());
         }
         let all = self.in_faults.all() + self.outside.all();
         let unknown = self.in_faults.unknown + self.outside.unknown;
         if unknown * 100 > all * UNKNOWN_PERCENT_MAX {
-            doubts.push(format!("nobody knows what became of {unknown} operations, of {all}"));
+            doubts.push(format!("{unknown} of {all} operations are indeterminate"));
         }
         if (self.in_faults.ok as u64) < self.storm_s * OK_PER_SECOND_MIN {
-            doubts.push(format!("only {} operations were done in faults", self.in_faults.ok));
+            doubts.push(format!("only {} operations succeeded under faults", self.in_faults.ok));
         }
         doubts
     }
@@ -279,7 +279,8 @@ impl fmt::Display for Summary {
         writeln!(f, "{compared}")?;
         writeln!(
             f,
-            "available in {:.1} % of seconds; from a strike to the next change p50 {} ms, p99 {} ms, max {} ms; {} elections",
+            "available in {:.1} % of seconds; from a fault to the next write \
+             p50 {} ms, p99 {} ms, max {} ms; {} elections",
             self.availability_percent,
             self.recovery_p50_ms,
             self.recovery_p99_ms,
@@ -287,13 +288,13 @@ impl fmt::Display for Summary {
             self.elections,
         )?;
         for why in &self.invalid {
-            writeln!(f, "proves nothing: {why}")?;
+            writeln!(f, "inconclusive: {why}")?;
         }
         for Violation { model, key, what } in &self.violations {
             writeln!(f, "VIOLATION {model} {key}: {what}")?;
         }
         if let Some(seconds) = self.noticed_s {
-            writeln!(f, "noticed after {seconds} s")?;
+            writeln!(f, "detected after {seconds} s")?;
         }
         write!(f, "violations {}, undecided {}", self.violations.len(), self.undecided.len())
     }

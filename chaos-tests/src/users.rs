@@ -50,8 +50,8 @@ impl Users {
         seed: u64,
     ) -> Result<Users> {
         let load = Load::new(cluster, history)?;
-        let registers = Registers::make(&load).await.context("cannot make registers")?;
-        let lists = Lists::make(&load).await.context("cannot make a list")?;
+        let registers = Registers::make(&load).await.context("cannot create registers")?;
+        let lists = Lists::make(&load).await.context("cannot create a list")?;
         let since = registers.write_one(&load).await.context("cannot write to a register")?;
         let watchers = Some(Watchers::begin(&load, since));
         let lives = Arc::new(Lives::default());

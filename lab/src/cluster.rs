@@ -68,7 +68,7 @@ impl Cluster {
     /// # Errors
     /// If a step fails. The processes started so far are stopped.
     pub async fn start(options: ClusterOptions, mut tell: impl FnMut(&str)) -> Result<Cluster> {
-        ensure!(!options.real_too || options.hosts == Hosts::Apart, "only beside hosts apart");
+        ensure!(!options.real_too || options.hosts == Hosts::Apart, "hosts must be processes");
         if options.real_too || options.hosts == Hosts::Real {
             let driver = options.programs.join(LIBVIRT_DRIVER);
             ensure!(
@@ -105,7 +105,7 @@ impl Cluster {
         }
         std::fs::create_dir(cluster.pool())?;
         cluster.novacron(0, &["node", "make-pool", &cluster.pool().to_string_lossy()])?;
-        tell("founding the cluster");
+        tell("creating the cluster");
         let said = cluster.novacron(0, &["init", "--access-out", "access.json"])?;
         let access = std::fs::read_to_string(cluster.nodes[0].directory.join("access.json"))?;
         cluster.access = serde_json::from_str(&access)?;
@@ -140,7 +140,7 @@ impl Cluster {
     /// # Errors
     /// If the hosts have their own network, or the node cannot join.
     pub async fn grow(&mut self) -> Result<usize> {
-        ensure!(self.network.is_none(), "the network has no place for one more host");
+        ensure!(self.network.is_none(), "cannot add a host to a bridged network");
         let number = self.nodes.len();
         let api = self.add(number)?;
         self.access.endpoints.push(api.to_string());
@@ -354,7 +354,7 @@ impl Cluster {
         }
         self.wipe(node)?;
         let backup = backup.canonicalize()?;
-        let backup = backup.to_str().context("a path is no text")?;
+        let backup = backup.to_str().context("the path is not UTF-8")?;
         self.novacron(node, &["init", "--restore", backup, "--access-out", FILE])?;
         let access = self.access_of(node, FILE)?;
         self.access = Access { endpoints: self.access.endpoints.clone(), ..access };

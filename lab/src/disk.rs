@@ -22,10 +22,10 @@ use crate::programs;
 /// If it does not, with the reason.
 pub fn is_possible() -> Result<(), String> {
     if !rustix::process::geteuid().is_root() {
-        return Err("disks of one's own need root, to mount them".to_owned());
+        return Err("loop-mounted disks need root, to mount them".to_owned());
     }
     if !Path::new("/dev/loop-control").exists() {
-        return Err("disks of one's own need /dev/loop-control".to_owned());
+        return Err("loop-mounted disks need /dev/loop-control".to_owned());
     }
     programs::require(&["mkfs.ext4", "mount", "fsfreeze"])
 }
@@ -147,7 +147,7 @@ impl Disk {
             std::thread::yield_now();
         }
         go_down(&File::open(&self.mount)?).context("cannot cut the power")?;
-        let written = writer.join().map_err(|_| anyhow!("the witness' writer has panicked"))?;
+        let written = writer.join().map_err(|_| anyhow!("the writer thread panicked"))?;
         self.unmount()?;
         self.await_detached()?;
         self.mount()?;
@@ -171,7 +171,7 @@ impl Waiting {
     /// # Errors
     /// If the write failed.
     pub fn end(self) -> Result<Duration> {
-        Ok(self.0.join().map_err(|_| anyhow!("the witness' writer has panicked"))??)
+        Ok(self.0.join().map_err(|_| anyhow!("the writer thread panicked"))??)
     }
 }
 

@@ -94,7 +94,7 @@ impl DriverHost {
         while !self.socket().exists() {
             if let Some(status) = lock(&self.driver).try_wait()? {
                 let log = std::fs::read_to_string(self.directory.join("driver.log"))?;
-                bail!("the driver ended with {status}:\n{log}");
+                bail!("the driver exited with {status}:\n{log}");
             }
             if begun.elapsed() > PATIENCE {
                 bail!("the driver was not ready after {PATIENCE:?}");

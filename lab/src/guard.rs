@@ -67,7 +67,7 @@ pub(crate) fn start(mut command: Command, directory: &Path, instances: &Path) ->
     while !socket.exists() {
         if let Some(status) = guard.try_wait()? {
             let log = std::fs::read_to_string(&file)?;
-            anyhow::bail!("the guard ended with {status}:\n{log}");
+            anyhow::bail!("the guard exited with {status}:\n{log}");
         }
         ensure!(begun.elapsed() < PATIENCE, "the guard was not ready after {PATIENCE:?}");
         std::thread::sleep(Duration::from_millis(10));

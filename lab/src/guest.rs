@@ -31,9 +31,9 @@ impl Guest {
     pub fn make(programs: &Path) -> Result<Guest> {
         let out = programs.join("guest");
         let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("guest/build");
-        let made = Command::new(script).arg(&out).output().context("cannot make the guest")?;
+        let made = Command::new(script).arg(&out).output().context("cannot build the guest")?;
         let said = String::from_utf8_lossy(&made.stderr);
-        ensure!(made.status.success(), "cannot make the guest: {said}");
+        ensure!(made.status.success(), "cannot build the guest: {said}");
         let kernels = [out.join("vmlinux"), out.join("vmlinuz")];
         let kernel = kernels.into_iter().find(|path| path.exists()).context("it has no kernel")?;
         Ok(Guest { kernel, initrd: out.join("initrd.cpio"), disk: out.join("disk.raw") })

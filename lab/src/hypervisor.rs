@@ -111,7 +111,7 @@ impl Hypervisor {
             "/var/cache/libvirt",
             "/etc/libvirt",
         ] {
-            std::fs::create_dir_all(path).with_context(|| format!("cannot make {path}"))?;
+            std::fs::create_dir_all(path).with_context(|| format!("cannot create {path}"))?;
         }
         write_settings(directory, address)?;
         let hook = directory.join(HOOK);
@@ -152,7 +152,7 @@ impl Hypervisor {
                 return Ok(());
             }
             if let Some(status) = self.daemon.try_wait()? {
-                bail!("libvirtd ended with {status}; see {}/log", self.directory.display());
+                bail!("libvirtd exited with {status}; see {}/log", self.directory.display());
             }
             if begun.elapsed() > PATIENCE {
                 bail!("libvirtd was not ready after {PATIENCE:?}");
@@ -295,7 +295,7 @@ fn spawn(directory: &Path, name: &str, space: &Space, built: &Path) -> Result<Ch
     const SCRIPT: &str = r#"
         set -e
         hostname "$2"
-        # A disk of another lab that was mounted here too could not be unmounted there; those of this one come and go.
+        # Unmount other labs' disks: while they are mounted here, those labs cannot detach them.
         grep -o ' /tmp/nc[^ ]*/data ' /proc/mounts | grep -v "^ ${1%/*/*}/" |
             xargs -r umount --lazy || true
         mount --bind "$1/run" /run/libvirt
@@ -305,7 +305,7 @@ fn spawn(directory: &Path, name: &str, space: &Space, built: &Path) -> Result<Ch
         mount --bind "$1/etc" /etc/libvirt
         mount --bind "$1/passwd" /etc/passwd
         mount --bind "$1/group" /etc/group
-        # As udev has it. Where QEMU's user may not use it libvirt asks anew, before each start, what QEMU can do.
+        # As udev does. If QEMU's user cannot open it, libvirt probes QEMU's capabilities before each start.
         if [ -c /dev/kvm ]; then
             mknod -m 660 "$1/kvm" c 10 232
             chgrp "$7" "$1/kvm"

@@ -27,7 +27,7 @@ use crate::{fault::late::PacketDelay, pki::Pki, programs};
 /// If it does not, with the reason.
 pub fn is_possible() -> Result<(), String> {
     if !rustix::process::geteuid().is_root() {
-        return Err("networks of one's own need root, for namespaces".to_owned());
+        return Err("private networks need root, for namespaces".to_owned());
     }
     programs::require(&["ip", "nft", "nsenter", "tc"])
 }
@@ -49,7 +49,7 @@ table bridge lab {
         type filter hook forward priority 0; policy accept;
         ip saddr . ip daddr @cut counter name dropped drop
     }
-    chain weather {
+    chain loss {
         type filter hook forward priority 1; policy accept;
     }
 }
@@ -65,7 +65,7 @@ impl Space {
         let made = std::thread::spawn(|| -> Result<File> {
             #[allow(unsafe_code, reason = "the call is unsafe for other flags")]
             // SAFETY: only unsharing the table of open files is unsafe, and this flag leaves it shared.
-            unsafe { unshare_unsafe(UnshareFlags::NEWNET) }.context("cannot make a namespace")?;
+            unsafe { unshare_unsafe(UnshareFlags::NEWNET) }.context("cannot create a namespace")?;
             Ok(File::open("/proc/thread-self/ns/net")?)
         });
         let made = made.join().map_err(|_| anyhow!("the thread of a namespace has panicked"))?;
@@ -120,7 +120,7 @@ pub(crate) struct Network {
 impl Network {
     /// Creates a network. Each host's `port` is forwarded from a loopback port of this machine, for users and tests.
     pub(crate) fn make(hosts: usize, port: u16) -> Result<Network> {
-        ensure!(hosts <= HOSTS_MAX, "a network has room for {HOSTS_MAX} hosts");
+        ensure!(hosts <= HOSTS_MAX, "a network has at most {HOSTS_MAX} hosts");
         let bridge = Space::make()?;
         bridge.feed(
             &["ip", "-batch", "-"],
@@ -187,15 +187,15 @@ impl Network {
     /// Drops this percentage of the packets between hosts, at random.
     pub(crate) fn lose(&self, percent: u32) -> Result<()> {
         let rules = format!(
-            "flush chain bridge lab weather\n\
-             add rule bridge lab weather numgen random mod 100 < {percent} counter name lost drop\n"
+            "flush chain bridge lab loss\n\
+             add rule bridge lab loss numgen random mod 100 < {percent} counter name lost drop\n"
         );
         self.bridge.feed(&["nft", "-f", "-"], &rules).map(drop)
     }
 
     /// Ends the packet loss. Returns how many packets were lost so far.
     pub(crate) fn keep(&self) -> Result<u64> {
-        self.bridge.feed(&["nft", "flush", "chain", "bridge", "lab", "weather"], "")?;
+        self.bridge.feed(&["nft", "flush", "chain", "bridge", "lab", "loss"], "")?;
         self.count("bridge", "lost")
     }
 
@@ -247,7 +247,7 @@ impl Network {
             self.hosts[host].feed(&["tc", "-s", "-j", "qdisc", "show", "dev", "eth0"], "")?;
         let seen: serde_json::Value = serde_json::from_slice(&seen)?;
         self.hosts[host].feed(&["tc", "qdisc", "del", "dev", "eth0", "root"], "")?;
-        seen[0]["overlimits"].as_u64().context("the queue does not count")
+        seen[0]["overlimits"].as_u64().context("the qdisc has no statistics")
     }
 
     fn count(&self, family: &str, counter: &str) -> Result<u64> {
@@ -282,7 +282,7 @@ pub fn twice_is_possible() -> Result<(), String> {
         + &second_chain("from", "lo")
         + "add rule netdev lab from counter name doubled dup to \"lo\"\n";
     let tried = Space::make().and_then(|space| space.feed(&["nft", "-f", "-"], &rules));
-    tried.map(drop).map_err(|error| format!("packets cannot be sent twice here: {error:#}"))
+    tried.map(drop).map_err(|error| format!("cannot duplicate packets here: {error:#}"))
 }
 
 /// Creates a host's namespace and connects it to the bridge.

@@ -123,7 +123,7 @@ impl Node {
         if self.apart.is_none() || self.driver().is_some() {
             return Ok(());
         }
-        let mut apart = self.apart.take().context("it is there")?;
+        let mut apart = self.apart.take().context("no host process")?;
         let started = apart.start(|program| {
             let mut command = self.command(program);
             command.current_dir(&self.directory).envs(environment);

@@ -35,7 +35,7 @@ for word; do
     esac
     before=$word
 done
-# libvirt asks what QEMU can do.
+# libvirt probes QEMU's capabilities.
 [ -n "$vm" ] || exec "@REAL@" "$@"
 if [ -n "$ledger" ]; then
     [ -e "@LEDGERS@/$vm" ] || truncate -s @SIZE@ "@LEDGERS@/$vm"

@@ -55,7 +55,7 @@ fn attend(programs: &Path) -> Result<ChildStdin> {
         .stdout(Stdio::null())
         .stderr(Stdio::null())
         .spawn()
-        .context("cannot start who looks after a lab")?;
+        .context("cannot start the cleanup helper")?;
     attendant.stdin.take().context("it has no input")
 }
 

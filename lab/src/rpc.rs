@@ -109,20 +109,20 @@ impl FromStr for Strike {
 
     fn from_str(text: &str) -> Result<Strike> {
         let words: Vec<&str> = text.split_whitespace().collect();
-        let [blow, procedure, side] = words[..] else { bail!("{text:?} is no strike") };
+        let [blow, procedure, side] = words[..] else { bail!("{text:?} is malformed") };
         let blow = match blow {
             "drop" => Blow::Drop,
             "hole" => Blow::Hole,
             held => {
                 let time = held.strip_prefix("hold-").and_then(|rest| rest.strip_suffix("ms"));
-                let time = time.with_context(|| format!("{held:?} is no blow"))?;
+                let time = time.with_context(|| format!("{held:?} is not a fault"))?;
                 Blow::Hold(Duration::from_millis(time.parse()?))
             }
         };
         let procedure = match procedure {
             "prepare" => Procedure::Prepare,
             "finish" => Procedure::Finish,
-            other => bail!("{other:?} is no procedure"),
+            other => bail!("{other:?} is not a procedure"),
         };
         let side = match side {
             "call" => Side::Call,

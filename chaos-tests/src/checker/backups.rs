@@ -43,7 +43,7 @@ fn judge_age(backup: &Operation, revision: u64, changes: &[Operation], judgement
         End::Ok(..) | End::Fail(..) | End::Unknown => None,
     });
     if let Some(newest) = before.max().filter(|newest| *newest > revision) {
-        let what = format!("it is of {revision}, and {newest} was acknowledged before");
+        let what = format!("it has revision {revision}, but {newest} was acknowledged before");
         judgement.complain(MODEL, &backup.key, what);
     }
     judgement.compared.backups += 1;
@@ -77,12 +77,12 @@ fn judge_restored(
             if same || later {
                 return;
             }
-            format!("{found_value} of {found_etag} was restored, and {value} of {etag} was there")
+            format!("restored {found_value} at {found_etag}, expected {value} at {etag}")
         }
-        (Some((etag, _)), End::Fail(_, why)) => format!("it was made at {etag}, and then: {why}"),
+        (Some((etag, _)), End::Fail(_, why)) => format!("written at {etag}, but not restored: {why}"),
         // Only a key without any write is wrong: a creation may commit long before it is acknowledged.
         (None, End::Ok(_, found)) if changes.iter().all(|change| change.key != key) => {
-            format!("it is of {}, and the backup of {revision}", number(found, "etag"))
+            format!("never written, but restored at {} from {revision}", number(found, "etag"))
         }
         (None, _) | (_, End::Unknown) => return,
     };

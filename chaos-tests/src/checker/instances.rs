@@ -38,7 +38,7 @@ pub(super) fn judge(events: &[Event], judgement: &mut Judgement) {
         let End::Ok(_, told) = row.end else { continue };
         match serde_json::from_value(told) {
             Ok(instance) => instances.push((row.key, instance)),
-            Err(error) => judgement.complain(MODEL, &row.key, format!("it is damaged: {error}")),
+            Err(error) => judgement.complain(MODEL, &row.key, format!("corrupt record: {error}")),
         }
     }
     if instances.is_empty() {
@@ -69,7 +69,7 @@ fn judge_end(
     let phase = found["phase"].as_str().unwrap_or_default();
     let due = usize::from(phase == "running");
     if hosts != due {
-        let what = format!("it is {phase} in the end, and {hosts} hosts execute it");
+        let what = format!("it is {phase} at the end, but {hosts} hosts execute it");
         judgement.complain(MODEL, name, what);
     }
 }
@@ -117,7 +117,7 @@ fn judge_instance(vm: &str, instance: &Instance, judgement: &mut Judgement) {
         }
     }
     for execution in instance.executions.iter().filter(|it| it.fence.is_none()) {
-        let what = format!("{host} executed it at {} ns unasked", execution.begun_ns);
+        let what = format!("{host} executed it at {} ns without a request", execution.begun_ns);
         judgement.complain(MODEL, vm, what);
     }
 }
@@ -133,7 +133,7 @@ fn judge_overlaps(vm: &str, all: &[(&Execution, &str)], judgement: &mut Judgemen
             let overlap_ns = end.min(other.ended_ns.unwrap_or(u64::MAX)) - other.begun_ns;
             if overlap_ns > 0 && told.insert((*host, *there)) {
                 let what = format!(
-                    "{host} and {there} executed it at one time, from {} ns on",
+                    "{host} and {there} executed it concurrently, from {} ns on",
                     other.begun_ns
                 );
                 judgement.complain(MODEL, vm, what);

@@ -40,10 +40,10 @@ fn judge_list(name: &str, rows: &[Operation], judgement: &mut Judgement) {
     let Some(longest) = reads.iter().max_by_key(|read| read.elements.len()) else { return };
     let whole = &longest.elements;
     if whole.iter().collect::<BTreeSet<_>>().len() < whole.len() {
-        judgement.complain(MODEL, name, format!("an element is there twice: {whole:?}"));
+        judgement.complain(MODEL, name, format!("an element occurs twice: {whole:?}"));
     }
     if let Some(other) = reads.iter().find(|read| !whole.starts_with(&read.elements)) {
-        let what = format!("{:?} was read, and it is no beginning of {whole:?}", other.elements);
+        let what = format!("{:?} was read, but is no prefix of {whole:?}", other.elements);
         judgement.complain(MODEL, name, what);
     }
     let appended = rows.iter().filter(|row| row.f == "append");
@@ -55,11 +55,11 @@ fn judge_list(name: &str, rows: &[Operation], judgement: &mut Judgement) {
         };
         match &row.end {
             End::Ok(answered_ns, _) if missed(*answered_ns).is_some() => {
-                let what = format!("{element} was appended, and is not there later");
+                let what = format!("{element} was appended, but is missing later");
                 judgement.complain(MODEL, name, what);
             }
             End::Fail(..) if whole.contains(&element) => {
-                judgement.complain(MODEL, name, format!("{element} was refused, and is there"));
+                judgement.complain(MODEL, name, format!("{element} was refused, but exists"));
             }
             End::Ok(..) | End::Fail(..) | End::Unknown => {}
         }
@@ -68,7 +68,7 @@ fn judge_list(name: &str, rows: &[Operation], judgement: &mut Judgement) {
         let seen = reads.iter().filter(|read| read.elements.contains(&element));
         let first = seen.map(|read| read.answered_ns).min();
         if first.is_some_and(|first| missed(first).is_some()) {
-            let what = format!("{element} was read, and is not there later");
+            let what = format!("{element} was read, but is missing later");
             judgement.complain(MODEL, name, what);
         }
     }

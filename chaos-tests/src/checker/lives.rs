@@ -41,7 +41,7 @@ fn judge_life(name: &str, life: &[Operation], judgement: &mut Judgement) {
         {
             let known = *id.get_or_insert(told);
             if known != told {
-                let what = format!("{} was of {told}, and it was {known}", row.f);
+                let what = format!("{} returned the id {told}, expected {known}", row.f);
                 judgement.complain(MODEL, name, what);
             }
         }
@@ -51,8 +51,8 @@ fn judge_life(name: &str, life: &[Operation], judgement: &mut Judgement) {
                 let is_known = !matches!(must, Must::Either | Must::Be { running: None });
                 judgement.compared.lives += usize::from(is_known);
                 if !fits(must, phase) {
-                    let phase = phase.unwrap_or("not there");
-                    let what = format!("in the end it is {phase}, and was to be {must:?}");
+                    let phase = phase.unwrap_or("missing");
+                    let what = format!("at the end it is {phase}, expected {must:?}");
                     judgement.complain(MODEL, name, what);
                 }
                 must
@@ -66,7 +66,7 @@ fn judge_life(name: &str, life: &[Operation], judgement: &mut Judgement) {
             ("start" | "stop" | "migrate" | "delete", End::Fail(_, why))
                 if why == "NOT_FOUND" && matches!(must, Must::Be { .. }) =>
             {
-                let what = format!("{} did not find it, and it had been made", row.f);
+                let what = format!("{} did not find it, although it was created", row.f);
                 judgement.complain(MODEL, name, what);
                 must
             }

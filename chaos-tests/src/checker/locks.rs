@@ -103,7 +103,7 @@ fn judge_holding(lock: &str, grants: &[Grant], judgement: &mut Judgement) {
         if let Some(last) = last.filter(|last| grant.held_ns < last.until_ns) {
             let (one, other) = (last.fence, grant.fence);
             let ms = (last.until_ns - grant.held_ns) / 1_000_000;
-            let what = format!("fences {one} and {other} were held at one time, for {ms} ms");
+            let what = format!("fences {one} and {other} were held concurrently for {ms} ms");
             judgement.complain(MODEL, lock, what);
         }
         last = Some(last.filter(|last| last.until_ns > grant.until_ns).unwrap_or(grant));
@@ -142,7 +142,7 @@ fn judge_refusals(lock: &str, rows: &[Operation], grants: &[Grant], judgement: &
         judgement.compared.refusals += 1;
         if *lost_ns < row.invoked_ns {
             let at_ns = row.invoked_ns;
-            let what = format!("refused at {at_ns} ns for {fence}, which was over at {lost_ns} ns");
+            let what = format!("refused at {at_ns} ns for {fence}, which had ended at {lost_ns} ns");
             judgement.complain(MODEL, lock, what);
         }
     }

@@ -39,7 +39,7 @@ pub(super) fn judge(events: &[Event], judgement: &mut Judgement) {
         acknowledged += 1;
         let id = answer["operation"].as_str().unwrap_or_default();
         if !found.contains_key(id) {
-            judgement.complain(MODEL, &row.key, format!("{id} was acknowledged and is not there"));
+            judgement.complain(MODEL, &row.key, format!("{id} was acknowledged but is missing"));
         }
     }
     // Each indeterminate request may have created one operation.
@@ -48,7 +48,7 @@ pub(super) fn judge(events: &[Event], judgement: &mut Judgement) {
     let there = found.values().filter(is_whole).count();
     if there > acknowledged + unknown {
         let what = format!(
-            "{acknowledged} were acknowledged, of {unknown} nobody knows, and there are {there}"
+            "{acknowledged} were acknowledged and {unknown} indeterminate, but there are {there}"
         );
         judgement.complain(MODEL, "probe", what);
     }

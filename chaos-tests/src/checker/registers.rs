@@ -92,7 +92,7 @@ fn judge_order(key: &str, operations: &[Operation], judgement: &mut Judgement) {
         Linear::No(at) => {
             let Entry { invoked_ns, returned_ns, step } = &entries[at];
             let until = returned_ns.unwrap_or_default();
-            let what = format!("in no order, for {step:?} from {invoked_ns} to {until} ns");
+            let what = format!("not linearizable: {step:?} from {invoked_ns} to {until} ns");
             judgement.complain(MODEL, key, what);
         }
     }
@@ -126,9 +126,9 @@ fn judge_weak_reads(key: &str, operations: &[Operation], judgement: &mut Judgeme
         let (value, etag) = (number(seen, "value"), number(seen, "etag"));
         if etag < least {
             let what = if seen.is_null() {
-                format!("{f} at {at_ns} ns did not have it, and it was there at {least}")
+                format!("{f} at {at_ns} ns missed it, although it existed at {least}")
             } else {
-                format!("{f} at {at_ns} ns saw revision {etag}, and not {least}")
+                format!("{f} at {at_ns} ns saw revision {etag}, older than {least}")
             };
             judgement.complain(MODEL, key, what);
         }
@@ -136,7 +136,7 @@ fn judge_weak_reads(key: &str, operations: &[Operation], judgement: &mut Judgeme
             number(&change.asked, "value") == value && change.invoked_ns <= *returned_ns
         };
         if value != 0 && !operations.iter().filter(|row| is_change(row)).any(begun) {
-            let what = format!("{f} saw {value}, which nobody had written yet");
+            let what = format!("{f} saw {value}, which was not written yet");
             judgement.complain(MODEL, key, what);
         }
     }
@@ -202,14 +202,14 @@ pub(super) fn judge_repeats(
         judgement.compared.repeated += usize::from(again.end != End::Unknown);
         match &again.end {
             End::Ok(_, answer) if number(answer, "etag") != first => {
-                let what = format!("a request was done at {first}, and again: {answer}");
+                let what = format!("a request took effect at {first}, and again: {answer}");
                 judgement.complain(model, key, what);
             }
             End::Fail(at, why) if why == TOO_OLD && may_be_forgotten(first, *at, operations) => {
                 judgement.compared.forgotten += 1;
             }
             End::Fail(_, why) => {
-                let what = format!("a request was done at {first}, and then refused: {why}");
+                let what = format!("a request took effect at {first}, and was then refused: {why}");
                 judgement.complain(model, key, what);
             }
             End::Ok(..) | End::Unknown => {}

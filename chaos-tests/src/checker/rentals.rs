@@ -54,7 +54,7 @@ fn compare(there: &BTreeMap<String, String>, billed: &Value, judgement: &mut Jud
         }
     }
     for (id, count) in machines {
-        let what = format!("machines billed for this VM, which is not there: {count}");
+        let what = format!("machines billed for this missing VM: {count}");
         judgement.complain(MODEL, id, what);
     }
 }

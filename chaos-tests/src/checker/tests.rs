@@ -57,15 +57,15 @@ fn registers() {
             "",
         ),
         (
-            "a read misses what was acknowledged",
+            "a read misses an acknowledged write",
             r#"1 invoke register write r0 {"value":1}
                1 ok register write r0 {"etag":11}
                2 invoke register read r0
                2 ok register read r0 {"value":0,"etag":1}"#,
-            "in no order",
+            "not linearizable",
         ),
         (
-            "a read beside a write sees either",
+            "a concurrent read sees either value",
             r#"1 invoke register write r0 {"value":1}
                2 invoke register read r0
                2 ok register read r0 {"value":0,"etag":1}
@@ -82,10 +82,10 @@ fn registers() {
                3 invoke register read r0
                3 ok register read r0 {"value":0,"etag":1}
                1 ok register write r0 {"etag":11}"#,
-            "in no order",
+            "not linearizable",
         ),
         (
-            "a write of which nobody knows is seen, or not",
+            "an indeterminate write is seen, or not",
             r#"1 invoke register write r0 {"value":1}
                1 info register write r0
                2 invoke register read r0
@@ -95,22 +95,22 @@ fn registers() {
             "",
         ),
         (
-            "a write of which nobody knows is undone",
+            "an indeterminate write is undone",
             r#"1 invoke register write r0 {"value":1}
                1 info register write r0
                2 invoke register read r0
                2 ok register read r0 {"value":1,"etag":11}
                2 invoke register read r0
                2 ok register read r0 {"value":0,"etag":1}"#,
-            "in no order",
+            "not linearizable",
         ),
         (
-            "what was refused is there",
+            "a refused write is visible",
             r#"1 invoke register write r0 {"value":1}
                1 fail register write r0 QUOTA
                2 invoke register read r0
                2 ok register read r0 {"value":1,"etag":11}"#,
-            "in no order",
+            "not linearizable",
         ),
         (
             "two swaps from one value",
@@ -118,16 +118,16 @@ fn registers() {
                2 invoke register swap r0 {"from":0,"value":2}
                1 ok register swap r0 {"etag":11}
                2 ok register swap r0 {"etag":12}"#,
-            "in no order",
+            "not linearizable",
         ),
         (
             "a swap is refused although nobody wrote",
             r#"1 invoke register swap r0 {"from":0,"value":1}
                1 fail register swap r0 ETAG_MISMATCH"#,
-            "in no order",
+            "not linearizable",
         ),
         (
-            "an old value from whoever is asked for any",
+            "a stale read may return an old value",
             r#"1 invoke register write r0 {"value":1}
                1 ok register write r0 {"etag":11}
                2 invoke register read-any r0
@@ -138,16 +138,16 @@ fn registers() {
             "a value that nobody wrote",
             r#"1 invoke register read-any r0
                1 ok register read-any r0 {"value":7,"etag":1}"#,
-            "which nobody had written yet",
+            "which was not written yet",
         ),
         (
-            "older than what was asked for",
+            "older than the requested revision",
             r#"1 invoke register read-since r0 {"since":11}
                1 ok register read-since r0 {"value":0,"etag":1}"#,
-            "and not 11",
+            "older than 11",
         ),
         (
-            "older than it may be",
+            "older than the maximum age",
             r#"1 invoke register write r0 {"value":1}
                1 ok register write r0 {"etag":11}
                2 invoke register read r1
@@ -156,7 +156,7 @@ fn registers() {
                2 ok register read r1 {"value":0,"etag":1}
                3 invoke register read-aged r0 {"age_ms":200}
                3 ok register read-aged r0 {"value":0,"etag":1}"#,
-            "and not 11",
+            "older than 11",
         ),
         (
             "a request is done twice",
@@ -172,7 +172,7 @@ fn registers() {
                1 ok register swap r0 {"etag":11}
                1 invoke register again r0 {"etag":11}
                1 fail register again r0 ETAG_MISMATCH"#,
-            "and then refused",
+            "and was then refused",
         ),
         (
             "a value is written twice, with nothing in between",
@@ -183,7 +183,7 @@ fn registers() {
             "1 was written more than once: at {11, 12}",
         ),
         (
-            "what a register begins with is told while it is made, and afterwards",
+            "the initial value may have several etags",
             r#"1 invoke register read r0
                1 ok register read r0 {"value":0,"etag":1}
                1 invoke register read r0
@@ -191,7 +191,7 @@ fn registers() {
             "",
         ),
         (
-            "a request is forgotten in the end",
+            "a request id expires",
             r#"1 invoke register write r0 {"value":1}
                1 ok register write r0 {"etag":11}
                +600
@@ -200,16 +200,16 @@ fn registers() {
             "",
         ),
         (
-            "a request is forgotten too early",
+            "a request id expires too early",
             r#"1 invoke register write r0 {"value":1}
                1 ok register write r0 {"etag":11}
                +599
                1 invoke register again r0 {"etag":11}
                1 fail register again r0 REQUEST_TOO_OLD"#,
-            "and then refused: REQUEST_TOO_OLD",
+            "and was then refused: REQUEST_TOO_OLD",
         ),
         (
-            "a request that was forgotten is done again",
+            "an expired request takes effect again",
             r#"1 invoke register write r0 {"value":1}
                1 ok register write r0 {"etag":11}
                +900
@@ -239,13 +239,13 @@ fn lists_of_registers() {
         (
             "too old",
             r#"{"r0":{"value":0,"etag":1}}"#,
-            "list at 500000000 ns saw revision 1, and not 11",
+            "list at 500000000 ns saw revision 1, older than 11",
         ),
-        ("not there", "{}", "did not have it, and it was there at 11"),
+        ("not there", "{}", "missed it, although it existed at 11"),
         (
             "nobody wrote it",
             r#"{"r0":{"value":7,"etag":12}}"#,
-            "list saw 7, which nobody had written yet",
+            "list saw 7, which was not written yet",
         ),
         ("at another revision", r#"{"r0":{"value":1,"etag":12}}"#, "1 was written more than once"),
     ];
@@ -277,7 +277,7 @@ fn locks() {
                1 ok lock acquire l {"fence":1}
                2 invoke lock acquire l {"ttl_ms":1000}
                2 ok lock acquire l {"fence":2}"#,
-            "were held at one time",
+            "were held concurrently",
         ),
         (
             "two hold it, since it was renewed",
@@ -287,10 +287,10 @@ fn locks() {
                1 ok lock renew l
                2 invoke lock acquire l {"ttl_ms":1000}
                2 ok lock acquire l {"fence":2}"#,
-            "were held at one time",
+            "were held concurrently",
         ),
         (
-            "its time is over",
+            "the TTL has expired",
             r#"1 invoke lock acquire l {"ttl_ms":300}
                1 ok lock acquire l {"fence":1}
                2 invoke lock acquire l {"ttl_ms":1000}
@@ -314,7 +314,7 @@ fn locks() {
             "granted at 200000000 ns, after 5",
         ),
         (
-            "an early question with a late answer",
+            "an early request with a late response",
             r#"3 invoke lock acquire l {"ttl_ms":100}
                1 invoke lock acquire l {"ttl_ms":100}
                1 ok lock acquire l {"fence":5}
@@ -340,7 +340,7 @@ fn locks() {
             "",
         ),
         (
-            "who asks beside the release is refused",
+            "refused concurrently with the release",
             r#"1 invoke lock acquire l {"owner":"a","ttl_ms":9000}
                1 ok lock acquire l {"fence":1}
                1 invoke lock release l {"fence":1}
@@ -350,17 +350,17 @@ fn locks() {
             "",
         ),
         (
-            "who asks after the release is refused",
+            "refused after the release",
             r#"1 invoke lock acquire l {"owner":"a","ttl_ms":9000}
                1 ok lock acquire l {"fence":1}
                1 invoke lock release l {"fence":1}
                1 ok lock release l
                2 invoke lock acquire l {"owner":"b","ttl_ms":9000}
                2 fail lock acquire l lock l is held by a for 9 s more"#,
-            "refused at 400000000 ns for 1, which was over at 300000000 ns",
+            "refused at 400000000 ns for 1, which had ended at 300000000 ns",
         ),
         (
-            "nobody knows whether it was given back",
+            "the release is indeterminate",
             r#"1 invoke lock acquire l {"owner":"a","ttl_ms":9000}
                1 ok lock acquire l {"fence":1}
                1 invoke lock release l {"fence":1}
@@ -370,7 +370,7 @@ fn locks() {
             "",
         ),
         (
-            "its time stands still while nobody leads",
+            "lease time stops without a leader",
             r#"1 invoke lock acquire l {"owner":"a","ttl_ms":1000}
                1 ok lock acquire l {"fence":1}
                +30
@@ -379,24 +379,24 @@ fn locks() {
             "",
         ),
         (
-            "refused for one whose turn is over",
+            "the refusal names an earlier holder",
             r#"1 invoke lock acquire l {"owner":"a","ttl_ms":100}
                1 ok lock acquire l {"fence":1}
                2 invoke lock acquire l {"owner":"b","ttl_ms":100}
                2 ok lock acquire l {"fence":2}
                3 invoke lock acquire l {"owner":"c","ttl_ms":100}
                3 fail lock acquire l lock l is held by a for 1 s more"#,
-            "refused at 400000000 ns for 1, which was over at 300000000 ns",
+            "refused at 400000000 ns for 1, which had ended at 300000000 ns",
         ),
         (
-            "a holder was told that it is none",
+            "the refusal names a fenced holder",
             r#"1 invoke lock acquire l {"owner":"a","ttl_ms":100}
                1 ok lock acquire l {"fence":1}
                1 invoke lock renew l {"fence":1,"ttl_ms":100}
                1 fail lock renew l FENCED
                3 invoke lock acquire l {"owner":"c","ttl_ms":100}
                3 fail lock acquire l lock l is held by a for 1 s more"#,
-            "refused at 400000000 ns for 1, which was over at 300000000 ns",
+            "refused at 400000000 ns for 1, which had ended at 300000000 ns",
         ),
     ];
     for (name, text, expected) in rows {
@@ -412,7 +412,7 @@ fn watches() {
                      1 ok register write r0 {"etag":11}"#;
     let rows = [
         ("everything, once, in order", r#"[[10,["b"]],[11,["a"]],[12,["b"]]]"#, ""),
-        ("what was acknowledged is missing", r#"[[10,["b"]],[12,["b"]]]"#, "at 11 was not sent"),
+        ("an acknowledged write is missing", r#"[[10,["b"]],[12,["b"]]]"#, "at 11 was not sent"),
         ("another object's event is there", r#"[[11,["b"]],[12,["b"]]]"#, "at 11 was not sent"),
         ("something comes twice", r#"[[11,["a"]],[11,["a"]],[12,["b"]]]"#, "sent 11 after 11"),
         ("it goes back in time", r#"[[11,["a"]],[12,["b"]],[11,["a"]]]"#, "sent 11 after 12"),
@@ -438,7 +438,7 @@ fn watches() {
                  2 ok watch gap n2 {"after":10,"to":12}
                  2 invoke watch events n2
                  2 ok watch events n2 [[13,["a"]]]"#;
-    check("it was told what is gone", gap, "");
+    check("a gap was reported", gap, "");
 }
 
 /// With many concurrent writes to one key, the search still ends and finds the one wrong read.
@@ -457,7 +457,7 @@ fn a_long_history_is_decided() {
     }
     check("right", &lines, "");
     let wrong = "9 invoke register read r0\n9 ok register read r0 {\"value\":3,\"etag\":2}\n";
-    check("wrong", &(lines + wrong), "in no order");
+    check("wrong", &(lines + wrong), "not linearizable");
 }
 
 #[test]
@@ -471,7 +471,7 @@ fn backups() {
                      "#;
     let rows = [
         ("all is there", 12, r#"ok backup restored r0 {"value":1,"etag":11}"#, ""),
-        ("what nobody knew was done", 12, r#"ok backup restored r0 {"value":2,"etag":12}"#, ""),
+        ("an indeterminate write is restored", 12, r#"ok backup restored r0 {"value":2,"etag":12}"#, ""),
         (
             "it is too old",
             10,
@@ -482,17 +482,17 @@ fn backups() {
             "a write is lost",
             12,
             r#"ok backup restored r0 {"value":0,"etag":10}"#,
-            "1 of 11 was there",
+            "expected 1 at 11",
         ),
         (
             "another value",
             12,
             r#"ok backup restored r0 {"value":7,"etag":11}"#,
-            "1 of 11 was there",
+            "expected 1 at 11",
         ),
         ("it is not there", 12, "fail backup restored r0 NOT_FOUND", "NOT_FOUND"),
-        ("a reason was noted since", 12, r#"ok backup restored r0 {"value":1,"etag":99}"#, ""),
-        ("nobody has made it", 12, r#"ok backup restored r1 {"value":0,"etag":9}"#, "it is of 9"),
+        ("another field has changed since", 12, r#"ok backup restored r0 {"value":1,"etag":99}"#, ""),
+        ("it was never written", 12, r#"ok backup restored r1 {"value":0,"etag":9}"#, "restored at 9"),
     ];
     for (name, revision, restored, expected) in rows {
         let key = if restored.contains("r1") { "r1" } else { "r0" };
@@ -522,9 +522,9 @@ fn queue() {
     };
     let rows = [
         ("it has ended", found("a", true), ""),
-        ("what nobody knew is there too", found("a", true) + &found("b", true), ""),
-        ("it is lost", found("b", true), "a was acknowledged and is not there"),
-        ("it goes on for ever", found("a", false), "this probe has not ended"),
+        ("an indeterminate one exists too", found("a", true) + &found("b", true), ""),
+        ("it is lost", found("b", true), "a was acknowledged but is missing"),
+        ("it never ends", found("a", false), "this probe has not ended"),
         (
             "there are too many",
             found("a", true) + &found("b", true) + &found("c", true),
@@ -548,16 +548,16 @@ fn lists() {
     let read = |elements: &str| format!("4 invoke list read l0\n4 ok list read l0 [{elements}]\n");
     let rows = [
         ("what was appended", read("1"), ""),
-        ("and what nobody knew", read("1") + &read("1,2"), ""),
-        ("it is lost", read("1,2") + &read(""), "1 was appended, and is not there later"),
+        ("an indeterminate append", read("1") + &read("1,2"), ""),
+        ("it is lost", read("1,2") + &read(""), "1 was appended, but is missing later"),
         (
-            "what nobody knew goes again",
+            "an indeterminate append is undone",
             read("1,2") + &read("1"),
-            "2 was read, and is not there later",
+            "2 was read, but is missing later",
         ),
         ("twice", read("1,2,1"), "twice"),
-        ("two orders", read("1,2") + &read("2"), "no beginning"),
-        ("it was refused", read("1,3"), "3 was refused, and is there"),
+        ("two orders", read("1,2") + &read("2"), "no prefix"),
+        ("it was refused", read("1,3"), "3 was refused, but exists"),
     ];
     for (name, text, expected) in rows {
         check(name, &format!("{appended}{text}"), expected);
@@ -570,24 +570,24 @@ fn lives() {
                   1 ok life create v0 {"id":"a","etag":11}
                   "#;
     let rows = [
-        ("it is what it was to be", r#"2 ok life found v0 {"id":"a","phase":"running"}"#, ""),
+        ("it is as expected", r#"2 ok life found v0 {"id":"a","phase":"running"}"#, ""),
         ("it waits", r#"2 ok life found v0 {"id":"a","phase":"restarting"}"#, ""),
-        ("it stands still", r#"2 ok life found v0 {"id":"a","phase":"stopped"}"#, "it is stopped"),
-        ("it is lost", "2 ok life found v0 {}", "in the end it is not there"),
+        ("it is stopped", r#"2 ok life found v0 {"id":"a","phase":"stopped"}"#, "it is stopped"),
+        ("it is lost", "2 ok life found v0 {}", "at the end it is missing"),
         (
             "there is another one",
             r#"2 ok life found v0 {"id":"b","phase":"running"}"#,
-            "found was of b, and it was a",
+            "found returned the id b, expected a",
         ),
         (
             "it runs although it was stopped",
             r#"1 invoke life stop v0
                1 ok life stop v0 {"id":"a","etag":12}
                2 ok life found v0 {"id":"a","phase":"running"}"#,
-            "in the end it is running",
+            "at the end it is running",
         ),
         (
-            "nobody knows whether it was stopped",
+            "the stop is indeterminate",
             r#"1 invoke life stop v0
                1 info life stop v0
                2 ok life found v0 {"id":"a","phase":"running"}"#,
@@ -598,10 +598,10 @@ fn lives() {
             r#"1 invoke life delete v0
                1 ok life delete v0 {"id":"a","etag":12}
                2 ok life found v0 {"id":"a","phase":"stopped"}"#,
-            "in the end it is stopped",
+            "at the end it is stopped",
         ),
         (
-            "nobody knows whether it was deleted",
+            "the deletion is indeterminate",
             r#"1 invoke life delete v0
                1 info life delete v0
                2 ok life found v0 {}"#,
@@ -619,7 +619,7 @@ fn lives() {
             r#"3 invoke life again v0 {"etag":11}
                3 ok life again v0 {"id":"a","etag":13}
                2 ok life found v0 {"id":"a","phase":"running"}"#,
-            "a request was done at 11, and again",
+            "a request took effect at 11, and again",
         ),
     ];
     for (name, text, expected) in rows {
@@ -664,13 +664,13 @@ fn instances() {
             "at one time",
             [instance(0, &ran(10, "50"), "5"), instance(1, &ran(49, "null"), "6")],
             "running",
-            "h1 and h2 executed it at one time",
+            "h1 and h2 executed it concurrently",
         ),
         (
-            "the first one goes on for ever",
+            "the first one never ends",
             [instance(0, &ran(10, "null"), "5"), instance(1, &ran(90, "95"), "6")],
             "running",
-            "h1 and h2 executed it at one time",
+            "h1 and h2 executed it concurrently",
         ),
         (
             "both in the end",
@@ -692,7 +692,7 @@ fn instances() {
         ),
         ("it is stopped", [instance(0, &ran(10, "50"), "5"), instance(1, "", "")], "stopped", ""),
         (
-            "a real one that was asked for, as nobody has written down",
+            "a real guest has no recorded fence",
             [real(0, r#"{"begun_ns":10,"ended_ns":50,"fence":null}"#), real(1, "")],
             "stopped",
             "",
@@ -704,16 +704,16 @@ fn instances() {
                 real(1, r#"{"begun_ns":49,"ended_ns":null,"fence":null}"#),
             ],
             "running",
-            "h1 and h2 executed it at one time",
+            "h1 and h2 executed it concurrently",
         ),
         (
             "unasked",
             [instance(0, unasked, "5"), instance(1, "", "")],
             "stopped",
-            "h1 executed it at 10 ns unasked",
+            "h1 executed it at 10 ns without a request",
         ),
         (
-            "it goes on under an older fence",
+            "it continues under an older fence",
             [
                 instance(0, &ran(10, "50"), "5"),
                 instance(1, r#"{"begun_ns":60,"ended_ns":70,"fence":4}"#, "4"),
@@ -722,7 +722,7 @@ fn instances() {
             "h2 executed it under fence Some(4)",
         ),
         (
-            "a fence falls",
+            "a fence decreases",
             [instance(0, "", "5,7"), instance(1, "", "6,5")],
             "stopped",
             "h2 acted under fence 5 after it had seen 6",
@@ -748,10 +748,10 @@ fn rentals() {
         ("it was forgotten", "[]", "0", "m1: machines billed for this VM: 0"),
         ("it has two", r#"["b","b"]"#, "0", "m1: machines billed for this VM: 2"),
         (
-            "that of the other one was left",
+            "the deleted VM's machine has leaked",
             r#"["a","b"]"#,
             "0",
-            "a: machines billed for this VM, which is not there: 1",
+            "a: machines billed for this missing VM: 1",
         ),
         (
             "one was rented twice, and deleted again",

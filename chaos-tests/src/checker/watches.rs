@@ -85,7 +85,7 @@ fn judge_agreement(watchers: &BTreeMap<&str, Sent>, judgement: &mut Judgement) {
     for (watcher, sent) in watchers {
         let missed = |at: &&u64| sent.covers(**at) && !sent.objects.contains_key(*at);
         if let Some(revision) = all.iter().find(missed) {
-            let what = format!("{revision} was not sent, and others were");
+            let what = format!("{revision} was not sent, but other watchers got it");
             judgement.complain(MODEL, watcher, what);
         }
     }

@@ -35,14 +35,14 @@ impl Fault for FlippedBit {
         let (victim, flipped) = self.victim.take().context("no bit is flipped")?;
         let refused = site.has_stopped(victim).await;
         if !refused && site.views().await[victim].is_some() {
-            site.complain(victim, "it serves with a damaged log".to_owned());
+            site.complain(victim, "it serves with a corrupt log".to_owned());
         }
         let ended = site.cluster.kill(victim)?;
         flipped.mend()?;
         site.cluster.run(victim)?;
         site.give_back(victim);
         let code = ended.and_then(|ended| ended.code());
-        let told = format!("its node ended with {code:?}");
+        let told = format!("its node exited with {code:?}");
         Ok(if refused && code == Some(DAMAGED) { Ok(told) } else { Err(told) })
     }
 }
@@ -63,16 +63,16 @@ impl Fault for TornTail {
     }
 
     async fn mend(&mut self, site: &mut Site) -> Result<Proof> {
-        let (victim, bytes) = self.victim.take().context("no tail is torn")?;
+        let (victim, bytes) = self.victim.take().context("no write was torn")?;
         site.cluster.run(victim)?;
         let refused = site.has_stopped(victim).await;
         if refused {
-            site.complain(victim, "it does not run after half a write".to_owned());
+            site.complain(victim, "it does not start after a torn write".to_owned());
             site.cluster.kill(victim)?;
             site.cluster.run(victim)?;
         }
         site.give_back(victim);
-        let told = format!("{bytes} bytes of half a write, its node refused: {refused}");
+        let told = format!("{bytes} bytes of a torn write, its node exited: {refused}");
         Ok(if refused { Err(told) } else { Ok(told) })
     }
 }

@@ -46,8 +46,8 @@ impl Fault for DriverKilled {
         site.give_back(victim);
         let whose = if self.is_real { "hypervisor's" } else { "simulated host's" };
         Ok(match next {
-            Some(next) => Ok(format!("a {whose}: {} was killed, {next} serves", self.pid)),
-            None => Err("the node has started no other one".to_owned()),
+            Some(next) => Ok(format!("a {whose} driver: {} killed, {next} started", self.pid)),
+            None => Err("the node did not restart the driver".to_owned()),
         })
     }
 }

@@ -43,7 +43,7 @@ impl Fault for ExtraNode {
         let ended = site.cluster.ended(number);
         // Exit code 1 is allowed: the node gave up on a join that had in fact succeeded.
         if let Some(how) = ended.filter(|how| joined.is_some() && how.code() != Some(1)) {
-            site.complain(number, format!("as a member it ended by itself: {how}"));
+            site.complain(number, format!("it exited by itself as a member: {how}"));
         }
         site.lingers = true;
         see_out(site).await?;

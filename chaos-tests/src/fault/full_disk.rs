@@ -28,7 +28,7 @@ impl Fault for FullDisk {
         site.cluster.kill(victim)?;
         site.cluster.run(victim)?;
         site.give_back(victim);
-        let told = format!("it took no more: {}, its node stopped: {stopped}", self.took_no_more);
+        let told = format!("a write failed: {}, its node stopped: {stopped}", self.took_no_more);
         Ok(if self.took_no_more { Ok(told) } else { Err(told) })
     }
 }

@@ -30,10 +30,10 @@ impl Fault for Kill {
     }
 
     async fn mend(&mut self, site: &mut Site) -> Result<Proof> {
-        let victim = self.victim.take().context("nobody was killed")?;
+        let victim = self.victim.take().context("no node was killed")?;
         // It may have been restarted already.
         if let Some(how) = site.cluster.ended(victim) {
-            site.complain(victim, format!("started again, it ended by itself: {how}"));
+            site.complain(victim, format!("it exited by itself after a restart: {how}"));
         }
         site.cluster.kill(victim)?;
         site.cluster.run(victim)?;

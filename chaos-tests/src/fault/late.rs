@@ -25,8 +25,8 @@ impl Fault for Late {
     }
 
     async fn mend(&mut self, _: &mut Site) -> Result<Proof> {
-        let late = self.late.take().context("nothing is late")?.end()?;
-        let told = format!("{} packets late, {} overtaken", late.packets, late.overtaken);
+        let late = self.late.take().context("no packets are delayed")?.end()?;
+        let told = format!("{} packets delayed, {} reordered", late.packets, late.overtaken);
         Ok(if late.overtaken > 0 { Ok(told) } else { Err(told) })
     }
 }

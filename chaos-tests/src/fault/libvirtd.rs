@@ -23,7 +23,7 @@ impl Fault for LibvirtdKilled {
             return Ok(Vec::new());
         }
         self.guests = site.cluster.guests(victim);
-        (self.victim, self.pid) = (Some(victim), daemon.context("there is one")?);
+        (self.victim, self.pid) = (Some(victim), daemon.context("no libvirtd")?);
         Ok(vec![victim])
     }
 
@@ -34,7 +34,7 @@ impl Fault for LibvirtdKilled {
         Ok(match next {
             Some(next) => {
                 let guests = self.guests.len();
-                Ok(format!("{} was killed beside {guests} guests, {next} serves", self.pid))
+                Ok(format!("{} was killed with {guests} guests running, {next} started", self.pid))
             }
             None => Err("it was not started again".to_owned()),
         })

@@ -28,7 +28,7 @@ impl Fault for Limits {
     }
 
     async fn mend(&mut self, site: &mut Site) -> Result<Proof> {
-        let (victim, limited) = self.victim.take().context("nobody is limited")?;
+        let (victim, limited) = self.victim.take().context("no node is limited")?;
         let count = limited.end()?;
         // A node that exceeded its memory limit was killed, and takes a moment to exit.
         let may_end = matches!(self.limit, Limit::Memory(_)) && count > 0;
@@ -41,7 +41,7 @@ impl Fault for Limits {
         }
         if let Some(how) = ended {
             if !may_end || how.signal() != Some(SIGKILL) {
-                site.complain(victim, format!("under {:?} it ended: {how}", self.limit));
+                site.complain(victim, format!("it exited under {:?}: {how}", self.limit));
             }
             site.cluster.kill(victim)?;
             site.cluster.run(victim)?;

@@ -23,7 +23,7 @@ impl Fault for Narrow {
     }
 
     async fn mend(&mut self, site: &mut Site) -> Result<Proof> {
-        let waited = site.cluster.widen(self.victim.context("no link is narrow")?)?;
+        let waited = site.cluster.widen(self.victim.context("no link is limited")?)?;
         let told = format!("packets waited {waited} times");
         Ok(if waited > 0 { Ok(told) } else { Err(told) })
     }

@@ -22,7 +22,7 @@ impl Fault for Panics {
     }
 
     async fn mend(&mut self, site: &mut Site) -> Result<Proof> {
-        let victim = self.victim.take().context("nobody panicked")?;
+        let victim = self.victim.take().context("no panic was injected")?;
         let count = site.cluster.planted_panics(victim).saturating_sub(self.before);
         site.give_back(victim);
         let told = format!("{count} actors panicked");

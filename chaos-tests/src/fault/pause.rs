@@ -20,7 +20,7 @@ impl Fault for Pause {
     }
 
     async fn mend(&mut self, site: &mut Site) -> Result<Proof> {
-        let victim = self.victim.take().context("nobody was paused")?;
+        let victim = self.victim.take().context("no node was paused")?;
         let state = site.cluster.process_state(victim);
         site.cluster.resume(victim)?;
         site.give_back(victim);

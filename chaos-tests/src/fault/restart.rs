@@ -32,7 +32,7 @@ impl Fault for Restart {
     }
 
     async fn mend(&mut self, site: &mut Site) -> Result<Proof> {
-        let victim = self.victim.take().context("nobody was stopped")?;
+        let victim = self.victim.take().context("no node was stopped")?;
         site.give_back(victim);
         let code = self.ended.and_then(|ended| ended.code());
         let view = site.views().await.swap_remove(victim);
@@ -41,7 +41,7 @@ impl Fault for Restart {
         let speaks = row.map_or(0, |node| node.protocol_max);
         let program = if self.replaced { "the next" } else { "the same" };
         let told =
-            format!("it ended with {code:?}, and {program} program speaks protocol {speaks}");
+            format!("it exited with {code:?}; {program} binary supports protocol {speaks}");
         Ok(if code == Some(0) && row.is_some() { Ok(told) } else { Err(told) })
     }
 }

@@ -69,7 +69,7 @@ impl Deaths {
             self.struck.extend(its.map(|region| region.vendor));
             let away = AWAY[self.count % AWAY.len()];
             let (number, name) = (node + 1, &region.name);
-            tell(&format!("n{number} dies, which rents in {name}; it is away for {away:?}"));
+            tell(&format!("killing n{number}, which rents in {name}, for {away:?}"));
             cluster.kill(node)?;
             self.count += 1;
             tokio::time::sleep(away).await;

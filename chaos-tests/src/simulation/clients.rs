@@ -86,7 +86,7 @@ impl Resource {
         let mut fences = self.fences.borrow_mut();
         let highest = fences.entry(lock.to_owned()).or_default();
         if fence < *highest {
-            return Err(format!("{highest} was here"));
+            return Err(format!("the resource has seen fence {highest}"));
         }
         *highest = fence;
         Ok(())

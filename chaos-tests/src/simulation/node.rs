@@ -63,7 +63,7 @@ pub(super) fn id<K: TypedUuidKind>(number: u128) -> TypedUuid<K> {
 }
 
 pub(super) fn name(text: &str) -> Name {
-    Name::new(text).expect("it is a name")
+    Name::new(text).expect("the name is valid")
 }
 
 /// Machines are numbered from 1. Their node ids differ: the cluster assigns those as they join.

@@ -204,11 +204,11 @@ impl Weather {
         let at = sim.elapsed();
         match trouble {
             Trouble::Cut(pairs) => {
-                trace.note(&format!("{at:?} {} links carry again", pairs.len()));
+                trace.note(&format!("{at:?} {} links are healed", pairs.len()));
                 pairs.iter().for_each(|(from, to)| sim.repair_oneway(host(*from), host(*to)));
             }
             Trouble::Held(pairs) => {
-                trace.note(&format!("{at:?} {} links let go", pairs.len()));
+                trace.note(&format!("{at:?} {} links are released", pairs.len()));
                 pairs.iter().for_each(|(a, b)| sim.release(host(*a), host(*b)));
             }
             Trouble::Slow(one) => {

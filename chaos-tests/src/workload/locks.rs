@@ -41,7 +41,7 @@ impl Resource {
         let mut seen = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let highest = seen.entry(lock.to_owned()).or_default();
         if fence < *highest {
-            return Err(format!("{highest} was here"));
+            return Err(format!("the resource has seen fence {highest}"));
         }
         *highest = fence;
         Ok(())

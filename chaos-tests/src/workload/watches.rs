@@ -94,7 +94,7 @@ async fn watch(load: Load, node: usize, since: u64, until: Arc<AtomicU64>) -> Op
             return None;
         }
         if until > 0 && Instant::now() > *deadline.get_or_insert(Instant::now() + PATIENCE) {
-            return Some(format!("{key} was sent {last}, and not {until} within {PATIENCE:?}"));
+            return Some(format!("{key} reached {last}, but not {until}, within {PATIENCE:?}"));
         }
     }
 }

@@ -75,7 +75,7 @@ async fn a_full_disk_stops_growth_and_then_its_node() {
     trial.cluster.kill(victim).unwrap();
     trial.await_progress(&[victim]).await.unwrap();
     let said = trial.cluster.log(victim);
-    assert!(said.contains("space"), "it does not say why:\n{said}");
+    assert!(said.contains("space"), "the log gives no reason:\n{said}");
     assert!(!said.contains("panicked"), "{said}");
     drop(writers);
 

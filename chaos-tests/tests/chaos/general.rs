@@ -27,7 +27,7 @@ async fn run_with(bug: InjectedBug, seconds: u64) -> Option<Summary> {
     let previous = programs.with_file_name("previous").join("novacron");
     if !previous.exists() {
         println!(
-            "SKIPPED upgrades: {} is not there; scripts/previous builds it",
+            "SKIPPED upgrades: {} is missing; scripts/previous builds it",
             previous.display()
         );
     }
@@ -47,7 +47,7 @@ async fn run_with(bug: InjectedBug, seconds: u64) -> Option<Summary> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn nothing_breaks_whatever_befalls_it() {
+async fn nothing_breaks_under_any_fault() {
     let Some(summary) = run_with(InjectedBug::Nothing, number("CHAOS_SECONDS").unwrap_or(90)).await
     else {
         return;
@@ -58,7 +58,7 @@ async fn nothing_breaks_whatever_befalls_it() {
 /// The same run detects injected bugs. This test has those that the simulator cannot detect, and missing syncs;
 /// `chaos-tests planted` has all.
 #[tokio::test(flavor = "multi_thread")]
-async fn what_is_broken_is_noticed() {
+async fn injected_bugs_are_detected() {
     let bugs = [
         InjectedBug::NeverSyncs,
         InjectedBug::ForgetsRequests,
@@ -67,6 +67,6 @@ async fn what_is_broken_is_noticed() {
     ];
     for bug in bugs {
         let Some(summary) = run_with(bug, 300).await else { return };
-        assert!(notices(bug, &summary.violations), "{bug} was not noticed: {summary}");
+        assert!(notices(bug, &summary.violations), "{bug} was not detected: {summary}");
     }
 }

@@ -25,7 +25,7 @@ fn regression_seeds_pass() {
         too_late += usize::from(!told.contains(r#""forgotten":0,"#));
     }
     // Not in every seed: if the leader changes after the suspend, lease time does not advance.
-    assert!(too_late > 0, "no request was repeated after it was forgotten");
+    assert!(too_late > 0, "no request was repeated after its id had expired");
 }
 
 /// Runs a seed in two processes at once and compares the traces. It tries seeds until one has all main faults and
@@ -56,11 +56,11 @@ fn one_seed_is_one_run() {
         let faults = [" power-cut ", " alone ", " halves "];
         events > 10_000 && faults.iter().all(|fault| one.contains(fault))
     };
-    assert!((77..97).any(is_rich), "nothing happens in any of them");
+    assert!((77..97).any(is_rich), "no seed has enough faults and operations");
 }
 
 #[test]
-fn what_is_broken_is_noticed() {
+fn injected_bugs_are_detected() {
     for bug in InjectedBug::STORE {
         // The first seed to try, chosen near one that has revealed the bug.
         let seed = if bug == InjectedBug::WallClockLeases { "9" } else { "1" };

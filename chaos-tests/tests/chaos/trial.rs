@@ -61,7 +61,7 @@ impl Trial {
             let client = self.cluster.patient_client_of(node)?;
             if let Err(all) = self.counters.check(&client).await? {
                 let all: Vec<String> = all.iter().map(ToString::to_string).collect();
-                bail!("node {} has lost what was acknowledged: {}", node + 1, all.join("; "));
+                bail!("node {} has lost acknowledged writes: {}", node + 1, all.join("; "));
             }
         }
         Ok(())
@@ -73,7 +73,7 @@ impl Trial {
         let (begun, before) = (Instant::now(), self.counters.acknowledged());
         while self.counters.acknowledged() < before + WRITERS as u64 {
             if begun.elapsed() > PATIENCE {
-                bail!("{victims:?} was away and for {PATIENCE:?} nothing went on");
+                bail!("no write succeeded for {PATIENCE:?} while {victims:?} was down");
             }
             tokio::time::sleep(Duration::from_millis(50)).await;
         }

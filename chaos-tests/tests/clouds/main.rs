@@ -2,7 +2,7 @@
 //!
 //! The cluster consists of real processes. Mocks on this machine replace AWS, Azure, Google, Hetzner and Proxmox VE. A
 //! proxy in front of each injects every kind of cloud fault, and gives the responses in `scene`.
-#![allow(clippy::unwrap_used, clippy::panic, reason = "a test that cannot go on fails")]
+#![allow(clippy::unwrap_used, clippy::panic, reason = "tests fail by panicking")]
 #![allow(clippy::print_stdout, reason = "it takes minutes, and says how far it is")]
 
 mod cloud;
@@ -43,7 +43,7 @@ async fn five_clouds_bill_exactly_the_desired_machines() {
     let run = Run::start(clouds).await;
     let spot_prices = scene::aws::refuse_spot_prices(&run);
     run.offer().await;
-    assert!(spot_prices.count() > 0, "nobody asked for spot prices");
+    assert!(spot_prices.count() > 0, "spot prices were not requested");
     drop(spot_prices);
     scene::aws::profile_with_role(&run);
     run.misbehave().await;
@@ -62,15 +62,15 @@ async fn five_clouds_bill_exactly_the_desired_machines() {
             run.look().await;
         }
     }
-    run.settle("what is billed is what is wanted").await;
+    run.settle("the billed machines match the VMs").await;
     run.expect_all_faults();
     scene::play(&run).await;
-    run.settle("what is billed is what is wanted").await;
+    run.settle("the billed machines match the VMs").await;
     run.expect_none_was_closed();
     scene::refused_for_long(&run).await;
     // The zones have new drivers, which read the prices again.
     scene::aws::preempted_without_tags(&run).await;
-    run.settle("what is billed is what is wanted").await;
+    run.settle("the billed machines match the VMs").await;
     run.delete_all();
     run.settle("nothing is billed").await;
     run.expect_no_twins();

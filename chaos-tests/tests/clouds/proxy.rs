@@ -96,7 +96,7 @@ impl IntoResponse for Answer {
 
 /// Returns a response that breaks off after this text.
 fn broken(text: String) -> Response {
-    let parts = [Ok(text), Err(io::Error::other("the test cuts it"))];
+    let parts = [Ok(text), Err(io::Error::other("the test truncates the response"))];
     Body::from_stream(futures_util::stream::iter(parts)).into_response()
 }
 
@@ -109,7 +109,7 @@ impl Proxy {
         let client = reqwest::Client::builder().no_proxy().build().unwrap();
         let (script, seen) = (Script::default(), Mutex::default());
         let proxy = Arc::new(Proxy { vendor, upstream, url, script, client, seen });
-        let app = Router::new().fallback(answer).with_state(proxy.clone());
+        let app = Router::new().fallback(handle).with_state(proxy.clone());
         tokio::spawn(async move { axum::serve(listener, app).await });
         proxy
     }
@@ -147,7 +147,7 @@ impl Proxy {
         }
         let next = seen.faults.iter().position(|(whom, _)| *whom == asks)?;
         let (_, fault) = seen.faults.remove(next)?;
-        println!("{}: {asks:?} meets with {fault:?}", self.vendor.name);
+        println!("{}: {asks:?} request gets {fault:?}", self.vendor.name);
         if matches!(fault, Fault::Late) {
             seen.late = Some(Instant::now());
         }
@@ -188,7 +188,7 @@ struct Request {
     body: String,
 }
 
-async fn answer(
+async fn handle(
     State(proxy): State<Arc<Proxy>>,
     method: Method,
     uri: Uri,

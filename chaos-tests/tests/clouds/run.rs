@@ -195,7 +195,7 @@ impl Run {
                 told = open;
             }
             if begun.elapsed() > CALM {
-                self.fail(&format!("after {CALM:?} it is not so that {so}"));
+                self.fail(&format!("waited {CALM:?} for: {so}"));
             }
         }
     }
@@ -203,7 +203,7 @@ impl Run {
     pub fn expect_all_faults(&self) {
         for cloud in &self.clouds {
             let spared = cloud.proxy.spared();
-            assert!(spared.is_empty(), "{} was spared {spared:?}", cloud.vendor.name);
+            assert!(spared.is_empty(), "{} did not get {spared:?}", cloud.vendor.name);
         }
     }
 
@@ -216,7 +216,7 @@ impl Run {
 
     pub fn expect_none_was_closed(&self) {
         if self.was_logged("the provider refuses the credentials") {
-            self.fail("a provider was closed for a refusal that passed");
+            self.fail("a provider was closed after a temporary refusal");
         }
     }
 

@@ -79,7 +79,7 @@ impl<'a> Vm<'a> {
 
     /// Waits until a rule has applied.
     async fn meets(&self, rule: &Rule, what: &str) {
-        until(self.run, &format!("{} meets {what}", self.name), async || rule.count() > 0).await;
+        until(self.run, &format!("{} gets {what}", self.name), async || rule.count() > 0).await;
     }
 
     /// Expects the VM to fail with this reason and without a billed machine, and then to start.
@@ -102,7 +102,7 @@ async fn until(run: &Run, what: &str, is_so: impl AsyncFn() -> bool) {
     let begun = Instant::now();
     while !is_so().await {
         if begun.elapsed() > TIMEOUT {
-            run.fail(&format!("after {TIMEOUT:?} it is not so that {what}"));
+            run.fail(&format!("waited {TIMEOUT:?} for: {what}"));
         }
         tokio::time::sleep(POLL_INTERVAL).await;
     }

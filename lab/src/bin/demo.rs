@@ -1,5 +1,5 @@
 //! `make demo`: a three-node cluster on this machine, shown step by step.
-#![allow(clippy::print_stdout, clippy::print_stderr, reason = "this is what speaks to people")]
+#![allow(clippy::print_stdout, clippy::print_stderr, reason = "the demo prints its steps")]
 
 use std::{
     path::Path,
@@ -19,17 +19,17 @@ use novacron_lab::{Cluster, ClusterOptions, Fencing, Guest, Hosts, is_possible, 
 const PATIENCE: Duration = Duration::from_secs(180);
 const VMS: [&str; 3] = ["web-1", "web-2", "db-1"];
 
-/// Three nodes on this machine, each with a hypervisor of its own: real VMs boot, stop, start and go,
-/// and the leader is killed. It is built, and given what it needs, by `make demo`.
+/// Runs three nodes on this machine, each with its own hypervisor. Real VMs boot, stop, start and are deleted,
+/// and the leader is killed. `make demo` builds it and installs what it needs.
 #[derive(Parser)]
 struct Arguments {
     /// Simulated hosts, which need no hypervisor
     #[arg(long, env = "SIM", value_parser = FalseyValueParser::new())]
     simulated: bool,
-    /// End by itself, and fail where real VMs are not possible
+    /// Exit at the end, and fail if this machine cannot run real VMs
     #[arg(long, env = "ONCE", value_parser = FalseyValueParser::new())]
     once: bool,
-    /// Only end what a demo that crashed has left behind
+    /// Only clean up after a demo that crashed
     #[arg(long)]
     down: bool,
 }
@@ -87,7 +87,7 @@ async fn demo(&Arguments { simulated, once, .. }: &Arguments) -> Result<()> {
         }
         Err(why) if once => bail!("no real VMs: {why}"),
         Err(why) => {
-            println!("NO REAL VMS: {why}\nGoing on with simulated hosts.");
+            println!("NO REAL VMS: {why}\nContinuing with simulated hosts.");
             false
         }
     };
@@ -97,7 +97,7 @@ async fn demo(&Arguments { simulated, once, .. }: &Arguments) -> Result<()> {
     println!("A NovaCron cluster of three nodes on this machine:\n");
     let guest = real.then(|| Guest::make(&programs)).transpose()?;
     if real {
-        steps.done("the guest's kernel and its initial file system are made");
+        steps.done("the guest's kernel and initrd are built");
     }
     let mut told = Instant::now();
     let hosts = if real { Hosts::Real } else { Hosts::Simulated };
@@ -132,7 +132,7 @@ async fn demo(&Arguments { simulated, once, .. }: &Arguments) -> Result<()> {
             let vm = get(&client, name).await?;
             await_console(&client, name, &format!("GUEST-UP id={}", vm.id)).await?;
         }
-        steps.done("each guest says on its serial console, with its own id, that it is up");
+        steps.done("each guest has booted and printed its id on its serial console");
     }
     println!("\n{}", cluster.novacron(0, &["vm", "list", "-o", "wide"])?);
 
@@ -146,7 +146,7 @@ async fn demo(&Arguments { simulated, once, .. }: &Arguments) -> Result<()> {
 
     cluster.await_voters(3).await?;
     steps.done("all three nodes vote: any one may be lost");
-    let leader = cluster.leader().await?.context("nobody leads")?;
+    let leader = cluster.leader().await?.context("there is no leader")?;
     let before = all_guests(&cluster);
     cluster.kill(leader)?;
     println!("            the leader, n{}, is killed", leader + 1);
@@ -162,7 +162,7 @@ async fn demo(&Arguments { simulated, once, .. }: &Arguments) -> Result<()> {
         if !before.iter().all(|pid| after.contains(pid)) {
             bail!("a guest was lost with the leader");
         }
-        println!("            no guest noticed: {} go on", before.len());
+        println!("            no guest was affected: {} keep running", before.len());
     }
     cluster.run(leader)?;
     cluster.await_ready(leader).await?;
@@ -181,7 +181,7 @@ fn farewell(cluster: &Cluster, programs: &Path) {
         println!("  https://{endpoint}");
     }
     println!(
-        "The admin credential lies in {}. Try, in another terminal:",
+        "The admin credential is in {}. Try, in another terminal:",
         cluster.access_file().display()
     );
     println!("  export NOVACRON_ACCESS={}", cluster.access_file().display());
@@ -244,7 +244,7 @@ async fn await_console(client: &Client, name: &str, text: &str) -> Result<()> {
         }
         tokio::time::sleep(Duration::from_millis(100)).await;
     }
-    bail!("{name} did not say {text:?} in {PATIENCE:?}")
+    bail!("{name} did not print {text:?} within {PATIENCE:?}")
 }
 
 fn all_guests(cluster: &Cluster) -> Vec<i32> {

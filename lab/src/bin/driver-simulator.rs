@@ -1,5 +1,5 @@
 //! The driver and guard of a simulated host, as a separate process. It takes the same options as other drivers.
-#![allow(clippy::print_stderr, reason = "what a driver says goes to its log")]
+#![allow(clippy::print_stderr, reason = "stderr is the driver's log")]
 
 use std::{net::SocketAddr, path::PathBuf, process::ExitCode, sync::Arc, time::Duration};
 
@@ -25,22 +25,22 @@ struct Arguments {
     /// The Unix socket on which the node finds this driver.
     #[arg(long, value_name = "PATH")]
     socket: PathBuf,
-    /// Where instances lie, as long as the host has power.
+    /// The directory for instances, which a power cut clears.
     #[arg(long, value_name = "DIRECTORY")]
     state: PathBuf,
-    /// `simulator:DIRECTORY`: where what must outlive a loss of power lies.
+    /// `simulator:DIRECTORY`: the directory for data that survives a power cut.
     #[arg(long, value_name = "URI")]
     uri: String,
-    /// `simulator:ADDRESS:PORT`: where guests come from other hosts.
+    /// `simulator:ADDRESS:PORT`: the address for incoming migrations.
     #[arg(long, value_name = "URI")]
     migration_uri: String,
-    /// The socket on which this is the host's guard too.
+    /// The socket on which it also serves as the host's guard.
     #[arg(long, value_name = "PATH")]
     guard: PathBuf,
-    /// Other drivers have a use for it.
+    /// Ignored; other drivers use it.
     #[arg(long)]
     virt_type: Option<String>,
-    /// Other drivers have a use for them.
+    /// Ignored; other drivers use them.
     #[arg(long = "pool")]
     pools: Vec<String>,
 }
@@ -70,11 +70,11 @@ async fn main() -> ExitCode {
 async fn run(arguments: Arguments) -> Result<()> {
     std::fs::create_dir_all(&arguments.state)?;
     let lock = std::fs::File::create(arguments.state.join("lock"))?;
-    flock(&lock, FlockOperation::NonBlockingLockExclusive).context("there is one already")?;
+    flock(&lock, FlockOperation::NonBlockingLockExclusive).context("a driver runs already")?;
     let plain = |uri: &str| uri.strip_prefix("simulator:").map(str::to_owned);
-    let durable = plain(&arguments.uri).context("--uri is of another driver")?.into();
+    let durable = plain(&arguments.uri).context("--uri is for another driver")?.into();
     let address: SocketAddr =
-        plain(&arguments.migration_uri).context("--migration-uri is of another driver")?.parse()?;
+        plain(&arguments.migration_uri).context("--migration-uri is for another driver")?.parse()?;
     let boot = std::fs::read_to_string("/proc/sys/kernel/random/boot_id")?;
     let boot: BootId = boot.trim().parse()?;
     let whole = Options::default();

@@ -1,5 +1,5 @@
-//! `novacron-lab-rpc-proxy LISTEN CONNECT PKI STRIKE STRUCK`: proxies libvirt RPC to the daemon at CONNECT, and injects
-//! the fault in the file STRIKE into one message. Just before that, it writes `MICROSECONDS STRIKE` to the file STRUCK.
+//! `novacron-lab-rpc-proxy LISTEN CONNECT PKI FAULT EVIDENCE`: proxies libvirt RPC to the daemon at CONNECT, and injects
+//! the fault in the file FAULT into one message. Just before that, it writes `MICROSECONDS FAULT` to the file EVIDENCE.
 //! It terminates TLS on both sides with the host's certificates in PKI.
 
 use std::{
@@ -40,7 +40,7 @@ struct Proxy {
 async fn main() -> Result<()> {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
     let [listen, daemon, pki, strike, proof] = &arguments[..] else {
-        anyhow::bail!("usage: novacron-lab-rpc-proxy LISTEN CONNECT PKI STRIKE STRUCK");
+        anyhow::bail!("usage: novacron-lab-rpc-proxy LISTEN CONNECT PKI FAULT EVIDENCE");
     };
     // Die with the lab.
     rustix::process::set_parent_process_death_signal(Some(rustix::process::Signal::KILL))?;
@@ -125,7 +125,7 @@ impl Proxy {
             if Message::of(&header) == Some(self.strike.message)
                 && !self.struck.swap(true, Ordering::SeqCst)
             {
-                self.note().context("a strike that cannot be proved is none")?;
+                self.note().context("cannot record the injected fault")?;
                 match self.strike.blow {
                     Blow::Drop => return Ok(()),
                     Blow::Hold(time) => tokio::time::sleep(time).await,

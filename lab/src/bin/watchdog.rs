@@ -1,6 +1,6 @@
 //! `novacron-lab-watchdog DIRECTORY`: provides a watchdog device at DIRECTORY/watchdog until it is killed. It prints a
 //! line whenever it would reset the machine.
-#![allow(clippy::print_stdout, reason = "this is its answer")]
+#![allow(clippy::print_stdout, reason = "it reports resets on stdout")]
 
 use std::{path::PathBuf, process::ExitCode, time::Duration};
 

@@ -73,7 +73,7 @@ impl Cluster {
                 return Ok(());
             }
             if let Some(status) = self.nodes[node].ended() {
-                bail!("node {} ended with {status}:\n{}", node + 1, self.log(node));
+                bail!("node {} exited with {status}:\n{}", node + 1, self.log(node));
             }
             if begun.elapsed() > PATIENCE {
                 bail!("node {} was not ready after {PATIENCE:?}", node + 1);

@@ -42,7 +42,7 @@ impl Cluster {
     pub fn extra_node_joins(&mut self, token: &str) -> Result<()> {
         let (number, _) = self.extra_node();
         let environment = self.options.bug.environment();
-        let node = self.nodes.get_mut(number).context("there is no place for it")?;
+        let node = self.nodes.get_mut(number).context("there is no extra node")?;
         node.join_and_run(token, environment)
     }
 

@@ -80,7 +80,7 @@ impl Limited {
         }
         let home = root.join(home_of(pid, is_first.then(|| limit.controller()))?);
         let group = root.join(format!("{PREFIX}{pid}-{}", limit.controller()));
-        fs::create_dir(&group).with_context(|| format!("cannot make {}", group.display()))?;
+        fs::create_dir(&group).with_context(|| format!("cannot create {}", group.display()))?;
         let limited = Limited { limit, group, home, is_first, pid };
         limited.admit(&limited.group)?;
         limited.apply()?;

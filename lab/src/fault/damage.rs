@@ -85,7 +85,7 @@ impl Segment {
                 }
             }
         }
-        newest.with_context(|| format!("{} holds nothing", log.display()))
+        newest.with_context(|| format!("{} has no segments", log.display()))
     }
 
     /// Scans the frames. Files are reused, so a frame that is out of sequence is a leftover.

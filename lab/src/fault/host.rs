@@ -34,7 +34,7 @@ impl Cluster {
     pub fn boot_host(&mut self, node: usize) -> Result<()> {
         self.cut_host(node)?;
         let row = &mut self.nodes[node];
-        row.boot.as_ref().context("the host's boot is the machine's")?.anew()?;
+        row.boot.as_ref().context("the host has no boot id of its own")?.anew()?;
         row.run_guard()?;
         self.run(node)
     }

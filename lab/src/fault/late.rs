@@ -38,7 +38,7 @@ pub fn is_possible() -> Result<(), String> {
     crate::programs::require(&["iptables"])?;
     let tried =
         Space::make().and_then(|space| PacketDelay::begin(Arc::new(space), Duration::ZERO)?.end());
-    tried.map(drop).map_err(|error| format!("packets cannot be late here: {error:#}"))
+    tried.map(drop).map_err(|error| format!("cannot delay packets here: {error:#}"))
 }
 
 /// Statistics of a delay.
@@ -97,7 +97,7 @@ impl PacketDelay {
         let mut late = PacketDelay { stop, worker: Some(worker) };
         if is_ready.recv_timeout(PATIENCE).is_err() {
             late.finish()?;
-            return Err(anyhow!("the kernel hands no packets over"));
+            return Err(anyhow!("cannot set up the NFQUEUE"));
         }
         Ok(late)
     }
@@ -112,8 +112,8 @@ impl PacketDelay {
 
     fn finish(&mut self) -> Result<Lateness> {
         self.stop.store(true, Ordering::Relaxed);
-        let worker = self.worker.take().context("it has ended")?;
-        worker.join().map_err(|_| anyhow!("the thread of late packets has panicked"))?
+        let worker = self.worker.take().context("the delay has ended already")?;
+        worker.join().map_err(|_| anyhow!("the thread that delays packets panicked"))?
     }
 }
 

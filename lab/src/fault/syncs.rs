@@ -65,7 +65,7 @@ impl TamperedSyncs {
         let syncs = TamperedSyncs { tracer, record };
         let begun = Instant::now();
         while !is_traced(pid) {
-            ensure!(begun.elapsed() < PATIENCE, "nobody stands before process {pid}");
+            ensure!(begun.elapsed() < PATIENCE, "strace did not attach to process {pid}");
             std::thread::sleep(Duration::from_millis(10));
         }
         Ok(syncs)

@@ -13,7 +13,7 @@ const LIBRARY: &str = "/usr/lib/x86_64-linux-gnu/faketime/libfaketimeMT.so.1";
 /// If it is not, with the reason.
 pub fn is_possible() -> Result<(), String> {
     let there = Path::new(LIBRARY).exists();
-    if there { Ok(()) } else { Err(format!("clocks that can be moved need {LIBRARY}")) }
+    if there { Ok(()) } else { Err(format!("moving clocks needs {LIBRARY}")) }
 }
 
 /// Returns the environment variables that stop all clocks of a process.

@@ -22,7 +22,7 @@ pub struct Ledger(Vec<Boot>);
 impl Ledger {
     pub(crate) fn read(path: &Path) -> Result<Ledger> {
         let mut file = File::open(path).with_context(|| {
-            format!("{} is not there; only guests with g.witness=1 have one", path.display())
+            format!("{} is missing; only guests with g.witness=1 have one", path.display())
         })?;
         let mut records = Vec::new();
         let mut bytes = [0; RECORD_BYTES];
@@ -62,10 +62,10 @@ impl Ledger {
     pub fn assert_one_instance(&self) -> Result<()> {
         for (at, boot) in self.0.iter().enumerate() {
             let again = self.0[..at].iter().any(|before| before.id == boot.id);
-            ensure!(!again, "boot {} goes on after another one began", boot.id);
+            ensure!(!again, "boot {} continues after another one began", boot.id);
             let wrong = boot.ticks.iter().zip(1..).find(|(tick, wanted)| *tick != wanted);
             if let Some((tick, wanted)) = wrong {
-                anyhow::bail!("boot {} has tick {tick} in the place of {wanted}", boot.id);
+                anyhow::bail!("boot {} has tick {tick} instead of {wanted}", boot.id);
             }
         }
         Ok(())

@@ -149,11 +149,11 @@ fn change(line: &str) -> Result<Change> {
     let (seconds, micros) = time.split_once('.').context("no time")?;
     ensure!(micros.len() == 6, "the time has no microseconds");
     let at_us = seconds.parse::<u64>()? * 1_000_000 + micros.parse::<u64>()?;
-    let rest = said.strip_prefix("vm_state_notify running ").context("not what was asked for")?;
+    let rest = said.strip_prefix("vm_state_notify running ").context("unexpected trace event")?;
     let runs = match rest.split(' ').next() {
         Some("1") => true,
         Some("0") => false,
-        Some(_) | None => bail!("neither begun nor stopped"),
+        Some(_) | None => bail!("unknown run state"),
     };
     Ok(Change { at_us, runs })
 }
@@ -162,7 +162,7 @@ fn change(line: &str) -> Result<Change> {
 fn end(ends: &str, pid: i32, started_us: u64) -> Result<Option<u64>> {
     for line in ends.lines() {
         let (of, at) =
-            line.split_once(' ').with_context(|| format!("an end without a time: {line:?}"))?;
+            line.split_once(' ').with_context(|| format!("an exit without a time: {line:?}"))?;
         let (of, at): (i32, u64) = (of.parse()?, at.parse()?);
         if of == pid && at >= started_us {
             return Ok(Some(at));
@@ -187,7 +187,7 @@ impl Record {
                 }
                 (Some(open), false) => open.ended_us = Some(change.at_us),
                 (None, false) | (Some(_), true) => {
-                    bail!("{pid} on host {host}: the same twice at {}", change.at_us)
+                    bail!("{pid} on host {host}: the same state twice at {}", change.at_us)
                 }
             }
         }

@@ -55,7 +55,7 @@ impl Consoles {
         let runs = self.runs();
         for run in &runs {
             if let Some(pair) = run.ticks.windows(2).find(|pair| pair[1] != pair[0] + 1) {
-                return Err(format!("ticks are missing or there twice: {pair:?} in {run:?}"));
+                return Err(format!("ticks are missing or repeated: {pair:?} in {run:?}"));
             }
             if run.came && !runs.iter().any(|other| run.follows(other)) {
                 return Err(format!("{run:?} follows none of {runs:#?}"));

@@ -179,7 +179,7 @@ impl Libvirt {
             }
             assert!(
                 begun.elapsed() < self.patience(),
-                "{what:?} was not said {times} times: {said}"
+                "{what:?} was not printed {times} times: {said}"
             );
             tokio::time::sleep(Duration::from_millis(200)).await;
         }
@@ -204,7 +204,7 @@ impl Libvirt {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn libvirt_driver_tolerates_outside_interference() {
-    if !possible("what others do to the libvirt driver's guests") {
+    if !possible("outside interference with the libvirt driver") {
         return;
     }
     let libvirt = Libvirt::of(DriverHost::start(&programs()).unwrap()).await;
@@ -239,7 +239,7 @@ async fn libvirt_driver_tolerates_outside_interference() {
         let begun = Instant::now();
         let all = driver.observe_all().await.unwrap();
         assert!(all.instances.iter().any(|seen| seen.vm == vm), "{all:?}");
-        assert!(begun.elapsed() < Duration::from_secs(2), "a look took {:?}", begun.elapsed());
+        assert!(begun.elapsed() < Duration::from_secs(2), "observing took {:?}", begun.elapsed());
     }
     // An instance with a corrupt record neither hides the others nor counts as absent.
     let damaged = libvirt.order(Fence::new(1, 1));

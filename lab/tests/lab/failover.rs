@@ -247,7 +247,7 @@ async fn lose(cluster: &mut Cluster, way: Way, fencing: Fencing, round: usize) -
     let was_reset = fencing == Fencing::Watchdogs && guard_paused;
     assert_eq!(cluster.watchdog_resets(victim) - resets, usize::from(was_reset), "{way:?}");
     if survives {
-        assert_eq!(cluster.guests_of(victim, &stays_id), stays_pids, "what stays was ended");
+        assert_eq!(cluster.guests_of(victim, &stays_id), stays_pids, "the `stay` VM was ended");
         assert_eq!(get(&others, &stays).await.unwrap().phase, "unknown");
     }
 
@@ -270,11 +270,11 @@ async fn lose(cluster: &mut Cluster, way: Way, fencing: Fencing, round: usize) -
     let back = await_hosts(&client, "ready", |host| host.status == "ready");
     if tokio::time::timeout(PATIENCE / 2, back).await.is_err() {
         let (node, driver) = (cluster.log(victim), cluster.driver_log(victim));
-        panic!("{way:?}: the host is not taken up again:\n{node}\n{driver}");
+        panic!("{way:?}: the host is not taken over again:\n{node}\n{driver}");
     }
     await_phase(&client, &stays, "running", PATIENCE).await;
     if survives {
-        assert_eq!(cluster.guests_of(victim, &stays_id), stays_pids, "what stays was started anew");
+        assert_eq!(cluster.guests_of(victim, &stays_id), stays_pids, "the `stay` VM was restarted");
     }
     await_gone(cluster, victim, &web.id).await;
     let (grew, resumed) = (consoles.end(), resumes.end("web"));
@@ -285,7 +285,7 @@ async fn lose(cluster: &mut Cluster, way: Way, fencing: Fencing, round: usize) -
     let witness = cluster.witness(&web.id).unwrap();
     assert_eq!(witness.overlaps(), [], "{way:?}");
     println!(
-        "{way:?}: last word after {:.1} s, runs elsewhere after {:.1} s, gap {:.1} s",
+        "{way:?}: last tick after {:.1} s, runs elsewhere after {:.1} s, gap {:.1} s",
         (last - lost).as_secs_f64(),
         away.as_secs_f64(),
         (first - last).as_secs_f64(),
@@ -317,7 +317,7 @@ async fn await_tick(cluster: &Cluster, host: &str, vm: &str) {
 async fn await_gone(cluster: &Cluster, node: usize, vm: &str) {
     let begun = Instant::now();
     while cluster.instance_directory(node, vm).exists() {
-        assert!(begun.elapsed() < PATIENCE, "what was left was not removed");
+        assert!(begun.elapsed() < PATIENCE, "the old instance was not removed");
         tokio::time::sleep(Duration::from_millis(100)).await;
     }
     assert!(cluster.guests_of(node, vm).is_empty());
@@ -348,7 +348,7 @@ async fn lose_hosts(fencing: Fencing, ways: &[Way]) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_lost_host_costs_no_guest_and_doubles_none() {
+async fn lost_host_fails_over_without_duplicate_guests() {
     lose_hosts(Fencing::Guards, WAYS).await;
 }
 

@@ -83,7 +83,7 @@ fn told(cluster: &Cluster, secrets: &[String]) -> BTreeSet<String> {
         // The last line may be half written.
         for line in cluster.log(node).split_inclusive('\n').filter(|line| line.ends_with('\n')) {
             for secret in secrets {
-                assert!(!line.contains(secret.as_str()), "a secret is told: {line}");
+                assert!(!line.contains(secret.as_str()), "a secret is logged: {line}");
             }
             let line: Value = serde_json::from_str(line).unwrap_or_else(|_| panic!("{line}"));
             // Libraries may log without a message.

@@ -53,7 +53,7 @@ async fn moves_twice(cluster: &Cluster, client: &Client, name: &str, disks: Vec<
         let ticks = cluster.ledger(&guest.id).unwrap().ticks();
         assert!(ticks > 5, "the guest writes nothing to its disk");
         println!(
-            "{name}: {} -> {} in {took:.1?}, executed by nobody for {} ms, {ticks} ticks on disk",
+            "{name}: {} -> {} in {took:.1?}, downtime {} ms, {ticks} ticks on disk",
             before.host,
             after.host,
             gap / 1_000
@@ -81,7 +81,7 @@ async fn move_still(cluster: &Cluster, client: &Client, vm: &v1::Vm) -> v1::Vm {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn paused_and_stopped_vms_migrate() {
-    if !possible("moves of VMs that stand still") {
+    if !possible("migrations of paused and stopped VMs") {
         return;
     }
     let cluster = real_cluster(Fencing::None, InjectedBug::Nothing).await;

@@ -31,7 +31,7 @@ async fn is_doubled(cluster: &Cluster, guest: &mut Traveller, patience: Duration
 /// source never learns that it has arrived, concurrently with the source.
 #[tokio::test(flavor = "multi_thread")]
 async fn guest_that_resumes_before_the_switch_is_detected() {
-    if !possible("a guest that goes on unasked") {
+    if !possible("a guest that resumes before the switch") {
         return;
     }
     let cluster = real_cluster(Fencing::None, InjectedBug::NoPause).await;
@@ -46,7 +46,7 @@ async fn guest_that_resumes_before_the_switch_is_detected() {
         if let Some(noticed) = guest.ran_unasked(&cluster, &seen, target) {
             break noticed;
         }
-        assert!(begun.elapsed() < PATIENCE, "nothing was noticed: {seen:#?}");
+        assert!(begun.elapsed() < PATIENCE, "nothing was detected: {seen:#?}");
         tokio::time::sleep(Duration::from_millis(5)).await;
     };
     println!("{noticed}");
@@ -57,7 +57,7 @@ async fn guest_that_resumes_before_the_switch_is_detected() {
     let message = Message { procedure: Procedure::Finish, side: Side::Reply };
     let proxy = cluster.intercept(target, Strike { blow: Blow::Drop, message }).unwrap();
     migrate(&client, "double", &format!("h{}", target + 1), 0).await;
-    assert!(is_doubled(&cluster, &mut guest, PATIENCE).await, "nothing was noticed");
+    assert!(is_doubled(&cluster, &mut guest, PATIENCE).await, "nothing was detected");
     assert!(proxy.struck().unwrap().is_some());
     println!("{:#?}", guest.complaints(&cluster));
 }
@@ -65,13 +65,13 @@ async fn guest_that_resumes_before_the_switch_is_detected() {
 /// A call from a lost node arrives after the guest has failed over, and the bug skips the checks of fence and lease.
 #[tokio::test(flavor = "multi_thread")]
 async fn unfenced_late_call_is_detected() {
-    if !possible("a late call that nobody refuses") {
+    if !possible("an unfenced late call") {
         return;
     }
     let cluster = real_cluster(Fencing::Guards, InjectedBug::IgnoresFence).await;
     let mut late = call_late(&cluster).await;
     let doubled = is_doubled(&cluster, &mut late.guest, PATIENCE).await;
-    assert!(doubled, "nothing was noticed: {:?}", cluster.witness(&late.guest.id).unwrap());
+    assert!(doubled, "nothing was detected: {:?}", cluster.witness(&late.guest.id).unwrap());
     println!("{:#?}", late.guest.complaints(&cluster));
 }
 
@@ -90,9 +90,9 @@ async fn a_late_call_is_refused() {
         assert!(begun.elapsed() < PATIENCE, "the late call made no QEMU");
         tokio::time::sleep(Duration::from_millis(50)).await;
     }
-    assert!(late.guest.goes_on(&cluster, 20).await, "it does not go on where it is");
+    assert!(late.guest.goes_on(&cluster, 20).await, "it stopped ticking on its new host");
     let witness = cluster.witness(&late.guest.id).unwrap();
-    assert_eq!(witness.begun_since(late.home, late.went_on_us), None, "it was started at home too");
+    assert_eq!(witness.begun_since(late.home, late.went_on_us), None, "it was started on the old host too");
     assert_eq!(witness.overlaps(), []);
 }
 

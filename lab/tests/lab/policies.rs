@@ -80,7 +80,7 @@ async fn follows_its_policy(cluster: &Cluster, client: &Client, vm: &str) -> boo
 
 #[tokio::test(flavor = "multi_thread")]
 async fn guest_whose_agent_does_not_respond_migrates_back() {
-    if !possible("a silent guest") {
+    if !possible("an unresponsive guest") {
         return;
     }
     let cluster = real_cluster(Fencing::None, InjectedBug::Nothing).await;
@@ -91,7 +91,7 @@ async fn guest_whose_agent_does_not_respond_migrates_back() {
             return;
         }
     }
-    panic!("none of {ATTEMPTS} guests was taken back");
+    panic!("none of {ATTEMPTS} guests migrated back");
 }
 
 /// Makes a guest migrate back. Returns false if QEMU corrupted it, or it arrived before its agent was muted.
@@ -125,8 +125,8 @@ async fn is_taken_back(cluster: &Cluster, client: &Client, name: &str) -> bool {
         .unwrap();
     // The guest may have arrived and responded before its agent was muted.
     if ended.status == "done" {
-        assert!(!in_time, "it was silent before it came, and was not taken back");
-        println!("it was told too late: {}", ended.message);
+        assert!(!in_time, "its agent was muted in time, but it did not migrate back");
+        println!("its agent was muted too late: {}", ended.message);
         return false;
     }
     if ended.status != "rolled_back" {

@@ -108,7 +108,7 @@ async fn disks_in_a_pool_outlive_their_host() {
     await_hosts(&client, "ready", |host| host.status == "ready").await;
     let begun = Instant::now();
     while cluster.instance_directory(victim, &guest.id).exists() {
-        assert!(begun.elapsed() < PATIENCE, "what was left was not removed");
+        assert!(begun.elapsed() < PATIENCE, "the old instance was not removed");
         tokio::time::sleep(std::time::Duration::from_millis(100)).await;
     }
     assert!(guest.goes_on(&cluster, 5).await);

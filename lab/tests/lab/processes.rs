@@ -72,7 +72,7 @@ async fn any_process_may_be_killed_and_wiped() {
     cluster.await_voters(3).await.unwrap();
     let after = status(&client).await.unwrap();
     let new = after.nodes.iter().find(|node| node.name == "n3").unwrap().id;
-    assert!(new > old, "an id came back: {new}");
+    assert!(new > old, "an id was reused: {new}");
     get(&cluster.patient_client_of(lost).unwrap(), "meanwhile").await.unwrap();
     for node in 0..3 {
         assert!(!cluster.log(node).contains("panicked"), "{}", cluster.log(node));
@@ -86,7 +86,7 @@ async fn await_host_lost(client: &Client, cluster: &mut novacron_lab::Cluster) {
         if hosts.unwrap().contains("h3") {
             return;
         }
-        assert!(begun.elapsed() < PATIENCE, "the host is not missed");
+        assert!(begun.elapsed() < PATIENCE, "the host is not marked as lost");
         let _ = status(client).await;
         tokio::time::sleep(Duration::from_secs(1)).await;
     }

@@ -64,11 +64,11 @@ impl Traveller {
         while asked.elapsed() < PATIENCE {
             self.consoles.open_new(cluster, &self.id);
             if self.consoles.count(ANSWER) > before {
-                return Ok("its kernel answers, its processes wait for what was lost".to_owned());
+                return Ok("its kernel responds, but its processes hang".to_owned());
             }
             std::thread::sleep(Duration::from_millis(100));
         }
-        Err("its kernel does not answer: nobody executes it".to_owned())
+        Err("its kernel does not respond: its CPU does not run".to_owned())
     }
 }
 
@@ -82,7 +82,7 @@ fn ask_qemu(
 ) -> Result<Value, String> {
     let command = json!({"execute": command, "arguments": arguments}).to_string();
     let said = cluster.virsh(home, &["qemu-monitor-command", vm, &command]);
-    let said = said.map_err(|why| format!("QEMU does not answer: {why:#}"))?;
+    let said = said.map_err(|why| format!("QEMU does not respond: {why:#}"))?;
     let mut said: Value = serde_json::from_str(&said).map_err(|why| format!("{why}: {said}"))?;
     if said["error"].is_null() { Ok(said["return"].take()) } else { Err(said.to_string()) }
 }
@@ -101,7 +101,7 @@ fn owes_nothing(cluster: &Cluster, home: usize, vm: &str) -> Result<(), String> 
         let queue = json!({"path": path, "queue": 0});
         let seen = ask_qemu(cluster, home, vm, "x-query-virtio-queue-status", queue)?;
         if seen["inuse"] != 0 {
-            return Err(format!("a disk does not answer: {seen}"));
+            return Err(format!("a disk does not respond: {seen}"));
         }
     }
     Ok(())
@@ -110,7 +110,7 @@ fn owes_nothing(cluster: &Cluster, home: usize, vm: &str) -> Result<(), String> 
 /// Guests stall for several reasons, of which only one is blamed on QEMU.
 #[tokio::test(flavor = "multi_thread")]
 async fn cause_of_a_stalled_guest_is_diagnosed() {
-    if !possible("why a guest stands still") {
+    if !possible("diagnosis of a stalled guest") {
         return;
     }
     let cluster = cluster_of(1, Hosts::Real).await;
@@ -133,11 +133,11 @@ async fn cause_of_a_stalled_guest_is_diagnosed() {
     // By then the write of its first tick has completed, and no I/O is pending.
     tokio::time::sleep(Duration::from_secs(2)).await;
     let said = asleep.damage(&cluster).unwrap();
-    assert!(said.contains("its kernel answers"), "{said}");
+    assert!(said.contains("its kernel responds"), "{said}");
 
     cluster.novacron(0, &["vm", "pause", "awake"]).unwrap();
     let why = awake.damage(&cluster).unwrap_err();
-    assert!(why.contains("its kernel does not answer"), "{why}");
+    assert!(why.contains("its kernel does not respond"), "{why}");
     cluster.novacron(0, &["vm", "resume", "awake"]).unwrap();
     assert!(awake.goes_on(&cluster, 1).await);
 
@@ -150,5 +150,5 @@ async fn cause_of_a_stalled_guest_is_diagnosed() {
     ask_qemu(&cluster, 0, &id, "block_set_io_throttle", limits.into()).unwrap();
     tokio::time::sleep(Duration::from_secs(2)).await;
     let why = awake.damage(&cluster).unwrap_err();
-    assert!(why.contains("a disk does not answer"), "{why}");
+    assert!(why.contains("a disk does not respond"), "{why}");
 }

@@ -24,7 +24,7 @@ async fn await_console(client: &Client, name: &str, text: &str, count: usize) ->
         if seen.matches(text).count() >= count {
             return begun.elapsed();
         }
-        assert!(begun.elapsed() < PATIENCE, "{name} never said {text:?} {count} times:\n{seen}");
+        assert!(begun.elapsed() < PATIENCE, "{name} never printed {text:?} {count} times:\n{seen}");
         tokio::time::sleep(Duration::from_millis(50)).await;
     }
 }
@@ -109,7 +109,7 @@ async fn a_real_guest_lives_and_dies() {
     act!(&client, pause_vm, action(&client, "web").await);
     let before = console(&client, "web").await;
     tokio::time::sleep(Duration::from_secs(3)).await;
-    assert_eq!(console(&client, "web").await, before, "a paused guest went on");
+    assert_eq!(console(&client, "web").await, before, "a paused guest kept running");
     act!(&client, resume_vm, action(&client, "web").await);
     await_console(&client, "web", "tick ", before.matches("tick ").count() + 1).await;
 
@@ -264,7 +264,7 @@ async fn a_guest_has_disks_networks_and_a_seed() {
     }
 
     run(&["vm", "delete", "web"]);
-    assert_eq!(virsh(&["list", "--name"]).trim(), "theirs", "not ours, and touched");
+    assert_eq!(virsh(&["list", "--name"]).trim(), "theirs", "the foreign VM was changed");
 
     // Dropping a lab stops all its processes, including a running guest.
     let root = cluster.access_file().parent().unwrap().to_owned();

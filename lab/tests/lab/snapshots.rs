@@ -49,7 +49,7 @@ async fn rollback_restores_a_vm_that_was_broken_from_inside() {
     let begun = Instant::now();
     let destroy = "dd if=/dev/zero of=/dev/vda bs=1M count=8 && sync && echo broken-$((40 + 2))\n";
     while !type_at(&cluster, "db", destroy).contains("broken-42") {
-        assert!(begun.elapsed() < PATIENCE, "nobody answers at the console");
+        assert!(begun.elapsed() < PATIENCE, "the console does not respond");
     }
     run(&["vm", "reboot", "db", "--force"]);
     loop {

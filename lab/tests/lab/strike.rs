@@ -155,7 +155,7 @@ pub struct Struck {
 
 impl Fault {
     /// Injects the fault into a VM's migration.
-    pub async fn strike(
+    pub async fn inject(
         self,
         cluster: &mut Cluster,
         client: &Client,

@@ -133,10 +133,10 @@ fn nodes(spans: &[Told]) -> BTreeSet<&str> {
 fn check(spans: &[Told], expected: &[(&str, &str)]) {
     println!("{}", tree(spans));
     for (name, parent) in expected {
-        assert_eq!(above(spans, name), Some(*parent), "what {name} is below in:\n{}", tree(spans));
+        assert_eq!(above(spans, name), Some(*parent), "the parent of {name} in:\n{}", tree(spans));
     }
     let nodes = nodes(spans);
-    assert!(nodes.len() > 1, "only {nodes:?} told:\n{}", tree(spans));
+    assert!(nodes.len() > 1, "only {nodes:?} exported spans:\n{}", tree(spans));
     let failed = |told: &&Told| told.span.status.as_ref().is_some_and(|status| status.code == 2);
     assert!(!spans.iter().any(|told| failed(&told)), "{}", tree(spans));
 }
@@ -192,7 +192,7 @@ async fn creation_and_migration_each_give_one_trace() {
         ("report", "step prepare"),
     ];
     check(&collector.trace(&trace_of("create"), &expected).await, &expected);
-    assert_eq!(trace_of("migrate"), "0af7651916cd43dd8448eb211c80319c", "what the caller brought");
+    assert_eq!(trace_of("migrate"), "0af7651916cd43dd8448eb211c80319c", "the caller's trace id");
     let expected = [
         ("operation migrate", "Vms/MigrateVm"),
         ("step copy", "operation migrate"),

@@ -118,7 +118,7 @@ impl Traveller {
             // A crashed guest will not tick again.
             if waited > PATIENCE || (waited > PATIENCE / 9 && self.consoles.crash().is_some()) {
                 let said = self.consoles.crash();
-                println!("it stands still; its kernel said {said:?}; it was executed as");
+                println!("the guest has stalled; kernel message: {said:?}; executions:");
                 println!("{:?}", cluster.witness(&self.id).map(|witness| witness.intervals));
                 return false;
             }
@@ -136,7 +136,7 @@ impl Traveller {
         }
         match self.damage(cluster) {
             Ok(said) => println!("QEMU damaged it: {said}"),
-            Err(why) => panic!("it does not go on where it came: {why}"),
+            Err(why) => panic!("it stalled on the target: {why}"),
         }
         // Rule out a duplicate guest, which would corrupt it too.
         assert_eq!(cluster.witness(&self.id).unwrap().overlaps(), []);
@@ -148,7 +148,7 @@ impl Traveller {
     pub fn complaints(&mut self, cluster: &Cluster) -> Vec<String> {
         let witness = cluster.witness(&self.id).unwrap();
         let overlaps = witness.overlaps();
-        let overlaps = overlaps.iter().map(|pair| format!("two executed at one time: {pair:?}"));
+        let overlaps = overlaps.iter().map(|pair| format!("overlapping executions: {pair:?}"));
         let ledger = cluster.ledger(&self.id).and_then(|ledger| ledger.assert_one_instance());
         let ledger = ledger.err().map(|error| format!("on its disk: {error:#}"));
         overlaps.chain(ledger).chain(self.consoles.moves().err()).collect()

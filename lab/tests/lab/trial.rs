@@ -35,7 +35,7 @@ impl Trials {
     /// Runs one migration with one fault. Returns a summary of how it ended.
     async fn run(&mut self, guest: &mut Traveller, case: Case) -> Result<String, Failed> {
         if !guest.goes_on(&self.cluster, 3).await {
-            return Err(self.why_still(guest, "it does not tick before".to_owned()));
+            return Err(self.why_still(guest, "no ticks before the migration".to_owned()));
         }
         let (moves_before, boots_before) = (moves(guest)?, guest.consoles.boots());
         let source = guest.host(&self.client).await;
@@ -56,12 +56,12 @@ impl Trials {
                 (seen, true)
             }
             When::Switch | When::Message => {
-                let proxy = proxy.as_ref().expect("it strikes a message");
+                let proxy = proxy.as_ref().expect("the case needs a proxy");
                 self.await_message(guest, &operation, proxy).await?
             }
         };
         let fault = case.fault;
-        let struck = fault.strike(&mut self.cluster, &self.client, &guest.id, at, &operation).await;
+        let struck = fault.inject(&mut self.cluster, &self.client, &guest.id, at, &operation).await;
         let place = match case.when {
             When::Switch if came => Some("switch"),
             When::Switch | When::Message | When::Step(..) => {
@@ -157,7 +157,7 @@ impl Trials {
             }
             if asked.elapsed() > PATIENCE {
                 let picture = self.picture(guest, operation).await;
-                let what = format!("no message came, and no end, for {PATIENCE:?}\n{picture}");
+                let what = format!("no message and no end within {PATIENCE:?}\n{picture}");
                 return Err((Loss::Stuck, what));
             }
             tokio::time::sleep(Duration::from_millis(5)).await;
@@ -181,7 +181,7 @@ impl Trials {
             tokio::time::sleep(Duration::from_millis(1)).await;
         }
         let picture = self.picture(guest, operation).await;
-        Err((Loss::Stuck, format!("the step {step} does not come\n{picture}")))
+        Err((Loss::Stuck, format!("the step {step} does not begin\n{picture}")))
     }
 
     /// Waits until the guest runs, and only the VM's host has a process and files for it.
@@ -259,7 +259,7 @@ async fn run_segment(cases: &[Case], tally: Tally) -> (usize, Tally) {
         bystander.consoles.open_new(&trials.cluster, &bystander.id);
         let complaints = bystander.complaints(&trials.cluster);
         if ended.is_ok() && !complaints.is_empty() {
-            ended = Err((Loss::Doubled, format!("who did not move: {complaints:#?}")));
+            ended = Err((Loss::Doubled, format!("the other guest: {complaints:#?}")));
         }
         match ended {
             Ok(ended) => println!("  {ended} ({:.1?})", asked.elapsed()),

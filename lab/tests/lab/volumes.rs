@@ -110,7 +110,7 @@ impl Trial {
             let ended = self.client.wait(operation, PATIENCE, |_| ()).await.unwrap();
             if ended.status != "done" {
                 println!(
-                    "  it is asked for again, since it was {}: {}",
+                    "  retrying, since it was {}: {}",
                     ended.status, ended.message
                 );
                 self.cluster.novacron(0, &words).unwrap();
@@ -239,6 +239,6 @@ async fn a_volume_attached_after_the_backup_is_attached_again() {
     asked(&trial.cluster, "vm attach db data");
     assert!(asked(&trial.cluster, "volume list --columns name,vm").contains("db"));
     trial.counts_on(1).await;
-    assert_eq!(trial.cluster.guests(0), guests, "the guest was started anew");
+    assert_eq!(trial.cluster.guests(0), guests, "the guest was restarted");
     asked(&trial.cluster, "vm detach db data");
 }

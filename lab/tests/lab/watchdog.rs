@@ -86,7 +86,7 @@ fn stopped_guard_keeps_its_watchdog_armed_only_if_guests_run() {
     assert_eq!(hold(host, 2, 20), "watchdog");
     end(&mut guard);
     // The kernel reports a closed file asynchronously, possibly after the process has exited.
-    eventually("nobody is left that it would count for", || !watchdog.counts());
+    eventually("it is disarmed, since no guest runs", || !watchdog.counts());
 
     std::fs::remove_file(&socket).unwrap();
     let mut guard = run(host, watchdog.path());
@@ -112,7 +112,7 @@ fn watchdog_without_magic_close_is_not_relied_on() {
     assert_eq!(hold(host.path(), 1, 20), "guard");
     guard.kill().unwrap();
     guard.wait().unwrap();
-    eventually("it counts no more", || !watchdog.counts());
+    eventually("it is disarmed", || !watchdog.counts());
 }
 
 #[test]

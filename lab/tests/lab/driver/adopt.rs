@@ -76,7 +76,7 @@ async fn running_guest_is_adopted_without_a_restart() {
     let disks = Disks { changes: 1, kept: vec![Layer::from_u64(8)], ..order.disks.clone() };
     let order = Order { disks, fence: Fence::new(1, 3), ..order };
     driver.reconfiguring().unwrap().reconfigure(&order).await.unwrap();
-    assert_eq!(process(), Some(before), "the guest has run on");
+    assert_eq!(process(), Some(before), "the guest was restarted");
     let directory = host.state().join("bodies").join(vm.to_string());
     assert!(directory.join("root.8.qcow2").exists());
 
