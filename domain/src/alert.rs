@@ -110,6 +110,7 @@ pub enum Told {
     #[default]
     Nothing,
     /// Some receivers may have been notified that it fires.
+    #[strum(serialize = "perhaps")]
     Perhaps,
     /// All receivers were notified that it fires.
     Firing,

@@ -109,9 +109,9 @@ impl Applier {
         self.state = self.kept.clone();
         for (index, envelope) in &self.since {
             let again = advance(&mut self.state, *index, envelope);
-            assert!(again.is_ok(), "entry {index} is not what it was");
+            assert!(again.is_ok(), "entry {index} has a different result on replay");
         }
-        assert_eq!(self.state.chain, chain, "the same entries led to another state");
+        assert_eq!(self.state.chain, chain, "replaying the same entries gave a different state");
     }
 }
 

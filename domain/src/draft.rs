@@ -149,7 +149,7 @@ impl Draft {
     fn expect_own<R: Registered>(&self) {
         debug_assert!(
             self.rule.is_none_or(|own| own.contains(&R::KIND)),
-            "a rule of {:?} writes a row of {}: say it as a consequence",
+            "a handler of {:?} writes a row of {}: request it as an effect",
             self.rule,
             R::KIND
         );

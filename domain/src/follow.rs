@@ -73,7 +73,7 @@ fn run_rechecks(draft: &mut Draft) {
             None => return,
         }
     }
-    unreachable!("consequences without end");
+    unreachable!("the rechecks do not terminate");
 }
 
 /// Reconciles a VM. Most VMs need only the last step, so the others are skipped to save table lookups.
@@ -95,7 +95,7 @@ mod tests {
 
     #[test]
     #[cfg(debug_assertions)]
-    #[should_panic(expected = "say it as a consequence")]
+    #[should_panic(expected = "request it as an effect")]
     fn handler_that_writes_another_resource_panics() {
         let mut draft = Draft::new(State::default(), Principal::Founder, 0);
         draft.ruled(&["vm"], |draft| draft.put(Project::new(Name::default_project(), false)));

@@ -70,6 +70,7 @@ pub enum Status {
     /// A host works on it.
     Running,
     /// It was cancelled or superseded and is being rolled back.
+    #[strum(serialize = "unwinding")]
     Unwinding,
     /// It succeeded.
     Done,

@@ -135,7 +135,7 @@ impl ResourceCommand for SessionCommand {
     fn decide(self, draft: &mut Draft) -> Result<(), Rejected> {
         let (credential, _) = *self.session();
         if *draft.principal() != Principal::Credential(credential) {
-            let message = "only the credential that a session is of may change it";
+            let message = "only the credential that owns a session may change it";
             return Err(Rejected::new(Reason::PermissionDenied, message));
         }
         draft.reply_object(Session::KIND, credential);

@@ -108,13 +108,13 @@ fn check_rent(spec: &VmSpec, violations: &mut Vec<Violation>) {
     }
     let bound = [
         (spec.pool.is_some(), "disks in a pool"),
-        (spec.host.is_some(), "a host of its own choice"),
+        (spec.host.is_some(), "a pinned host"),
         (!spec.disks.is_empty(), "further disks"),
         (!spec.cmdline.is_empty(), "a kernel command line"),
         (!spec.cpu.is_empty(), "a CPU model"),
-        (spec.firmware != Firmware::default(), "a firmware of its own choice"),
+        (spec.firmware != Firmware::default(), "a non-default firmware"),
         (spec.tpm, "a TPM"),
-        (spec.disk_bus != DiskBus::default(), "a disk bus of its own choice"),
+        (spec.disk_bus != DiskBus::default(), "a non-default disk bus"),
         (!spec.network_config.is_empty(), "a network configuration"),
         (spec.nics.iter().any(|nic| nic.network != Network::Nat), "a bridge"),
     ];

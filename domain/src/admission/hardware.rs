@@ -12,7 +12,7 @@ const SATA_DISKS_MAX: usize = 4;
 pub(super) fn check(spec: &VmSpec, violations: &mut Vec<Violation>) {
     if spec.disk_bus == DiskBus::Sata && spec.disks.len() > SATA_DISKS_MAX {
         let message = format!(
-            "sata has room for {SATA_DISKS_MAX} disks beside the image's own; use virtio, or fewer disks"
+            "sata supports {SATA_DISKS_MAX} disks besides the root disk; use virtio, or fewer disks"
         );
         violations.push(Violation::new("spec.disk_bus", message));
     }

@@ -75,7 +75,7 @@ pub(super) fn sign_in(draft: &mut Draft, sign_in: SignIn) -> Result<(), Rejected
         |login: &&&Login| login.subject == sign_in.subject && *login.issuer() == sign_in.issuer;
     if logins.iter().filter(is_theirs).count() >= LOGINS_OF_PERSON_MAX {
         let message = format!(
-            "you have signed in {LOGINS_OF_PERSON_MAX} times since yesterday; go on where you are signed in, or wait"
+            "you have signed in {LOGINS_OF_PERSON_MAX} times since yesterday; use an existing login, or wait"
         );
         return Err(Rejected::new(Reason::LimitReached, message));
     }
@@ -128,7 +128,7 @@ fn chosen<'a>(state: &'a State, sign_in: &SignIn) -> Result<(Scope, &'a Arc<Memb
 fn several(scopes: &[&Scope]) -> Rejected {
     let projects = scopes.iter().filter_map(|scope| scope.project());
     let projects = projects.map(Name::as_str).collect::<Vec<_>>().join(", ");
-    let violation = Violation::new("project", format!("choose one of yours: {projects}"));
+    let violation = Violation::new("project", format!("choose one of your projects: {projects}"));
     let message = format!("you have roles in several projects; choose one of {projects}");
     Rejected { reason: Reason::Invalid, message, violations: vec![violation] }
 }
@@ -148,7 +148,7 @@ pub(super) fn sign_out(draft: &mut Draft, id: CredentialId) -> Result<(), Reject
     let is_own = *draft.principal() == Principal::Credential(id);
     let row = draft.state().credentials.get(&id).filter(|row| is_own && row.login.is_some());
     let Some(row) = row.cloned() else {
-        let message = "only whoever has signed in can sign out; `novacron credential revoke` ends other credentials";
+        let message = "only a signed-in user can sign out; revoke other credentials with `novacron credential revoke`";
         return Err(Rejected::new(Reason::PermissionDenied, message));
     };
     draft.reply_object(Credential::KIND, id);

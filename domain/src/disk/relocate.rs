@@ -48,12 +48,12 @@ pub(crate) fn destination(
     }
     if let Some(why) = instance.failure.as_ref().filter(|_| instance.changes < vm.changes) {
         // The copy would be blocked behind that change.
-        return Err(refuse(&format!("an earlier change of them keeps failing: {why}")));
+        return Err(refuse(&format!("an earlier disk change keeps failing: {why}")));
     }
     let place = match &pool {
         None if vm.spec.failover.goes_elsewhere() => {
             return Err(refuse(
-                "it starts on another host when its own is lost, and then needs them in a pool; set its failover to stay \
+                "the VM fails over to other hosts, which needs its disks in a pool; set its failover to stay \
                  first",
             ));
         }

@@ -204,7 +204,7 @@ fn remove(draft: &mut Draft, id: HostId) -> Result<(), Rejected> {
     if host.zone().is_some() {
         // Without the host, no node would manage the machines that are left in the zone.
         let message = format!(
-            "host {} is a zone of a provider, and goes with it: see `novacron provider delete`",
+            "host {} is a zone of a provider, and is deleted with it: see `novacron provider delete`",
             host.name
         );
         return Err(Rejected::new(Reason::HostInUse, message));

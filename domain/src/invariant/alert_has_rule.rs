@@ -6,7 +6,7 @@ pub(super) fn check(state: &State) -> Result<(), String> {
     for alert in state.alerts.values() {
         if alert.state != AlertState::Resolved && !state.alert_rules.contains_key(&alert.rule) {
             return Err(format!(
-                "alert of {} by rule {}, which is not there",
+                "the alert of {} has rule {}, which does not exist",
                 alert.name, alert.rule
             ));
         }

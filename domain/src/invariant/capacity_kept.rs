@@ -11,7 +11,7 @@ pub(super) fn check(state: &State) -> Result<(), String> {
         let sum = sums.entry(instance.host).or_default();
         *sum = sum.plus(instance.booked);
         if !Capacity::of(&instance.spec).fits(instance.booked, Capacity::default()) {
-            return Err(format!("instance {} runs with more than it has booked", instance.id));
+            return Err(format!("instance {} needs more than its allocation", instance.id));
         }
     }
     for (host, takes) in state.volumes.values().filter_map(|volume| volume.takes()) {
@@ -21,10 +21,10 @@ pub(super) fn check(state: &State) -> Result<(), String> {
     for host in state.hosts.values() {
         let (sum, used) = (sums.get(&host.id).copied().unwrap_or_default(), state.used_on(host.id));
         if sum != used {
-            return Err(format!("host {} carries {sum:?} but {used:?} is booked", host.name));
+            return Err(format!("host {} needs {sum:?}, but {used:?} is allocated", host.name));
         }
         if !host.shrank() && !used.fits(host.allocatable(), Capacity::default()) {
-            return Err(format!("host {} is overbooked: {used:?}", host.name));
+            return Err(format!("host {} is overcommitted: {used:?}", host.name));
         }
     }
     Ok(())

@@ -21,5 +21,5 @@ fn difference(state: &State, again: &State) -> String {
         |line: &str| line.strip_prefix("    ")?.split_once(':').map(|(name, _)| name.to_owned());
     let is_part = |name: &String| !name.starts_with(' ');
     let part = state.lines().take(same + 1).filter_map(name).filter(is_part).last();
-    format!("loading the records again gives another state: {}", part.unwrap_or_default())
+    format!("loading the records again gives a different state: {}", part.unwrap_or_default())
 }

@@ -11,7 +11,7 @@ pub(super) fn check(state: &State) -> Result<(), String> {
         let (Some(vm), true) =
             (state.vms.get(&instance.vm), state.hosts.contains_key(&instance.host))
         else {
-            return Err(format!("instance {} is of no VM or on no host", instance.id));
+            return Err(format!("instance {} refers to a missing VM or host", instance.id));
         };
         if let Some(other) =
             instances.insert((instance.vm, instance.role == Role::Active), instance.id)
@@ -28,7 +28,7 @@ pub(super) fn check(state: &State) -> Result<(), String> {
         let operation = vm.operation.and_then(|id| state.operations.get(&id));
         let migrates = operation.is_some_and(|operation| operation.kind == Kind::Migrate);
         if instance.role == Role::Incoming && !migrates {
-            return Err(format!("instance {} waits for a guest that nobody sends", instance.id));
+            return Err(format!("instance {} is incoming, but its VM is not migrating", instance.id));
         }
     }
     Ok(())

@@ -266,7 +266,7 @@ pub(super) fn cancel(draft: &mut Draft, id: OperationId) -> Result<(), Rejected>
     }
     if operation.kind == Kind::Move {
         if disk::is_irreversible(state, &operation) {
-            return refuse("can no longer be cancelled: the disks are about to be where they go");
+            return refuse("can no longer be cancelled: the new copy of the disks may be in use");
         }
         end(draft, id, Status::RolledBack, "cancelled".to_owned());
         draft.reply_operation(id);

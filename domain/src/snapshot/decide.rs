@@ -47,7 +47,7 @@ fn create(
     }
     if vm.spec.failover == Failover::Rebuild {
         let message = format!(
-            "VM {} is recreated from its image when its host is lost, and its snapshots with it would be gone; set its \
+            "VM {} is recreated from its image when its host is lost, which would lose its snapshots; set its \
              failover to stay, or to restart with its disks in a pool",
             vm.name
         );

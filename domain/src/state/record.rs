@@ -123,10 +123,10 @@ pub enum RecordError {
     )]
     Newer(u32),
     /// A record is a deletion, but a state consists only of existing rows.
-    #[error("a removed row among the records: {0:?}")]
+    #[error("the records contain a deleted row: {0:?}")]
     Deleted(RowKey),
     /// A row appears twice.
-    #[error("two records of one row: {0:?}")]
+    #[error("the records contain a row twice: {0:?}")]
     Twice(RowKey),
     /// Events are not in order.
     #[error("events out of order at revision {0}")]

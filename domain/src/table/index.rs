@@ -11,7 +11,7 @@ pub(crate) fn shift<K: Ord + Clone>(index: &mut OrdSet<K>, old: Option<K>, new: 
     }
     if let Some(old) = old {
         let was = index.remove(&old);
-        debug_assert!(was.is_some(), "an index lacks a row");
+        debug_assert!(was.is_some(), "a row is missing from an index");
     }
     if let Some(new) = new {
         index.insert(new);

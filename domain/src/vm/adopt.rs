@@ -63,7 +63,7 @@ pub(super) fn adopt(draft: &mut Draft, wanted: Adoption) -> Result<(), Rejected>
     let state = draft.state();
     let there = state.hosts.get(&host).ok_or_else(|| Rejected::not_found(Host::KIND, host))?;
     let unfit = |why: String| {
-        let message = format!("host {} cannot have VM {}: it is {why}", there.name, vm.name);
+        let message = format!("host {} cannot adopt VM {}: it is {why}", there.name, vm.name);
         Rejected::new(Reason::HostUnfit, message)
     };
     if let Some(why) = refusal(state, &vm, there) {
@@ -128,7 +128,7 @@ fn check(draft: &Draft, wanted: &Adoption) -> Result<(), Rejected> {
         "must be one for each network card".to_owned(),
     );
     if let Some(taken) = wanted.macs.iter().find(|mac| state.has_mac(**mac)) {
-        must(false, "macs", format!("{taken} is the address of another VM's card; change one"));
+        must(false, "macs", format!("{taken} is the address of another VM's NIC; change one"));
     }
     Rejected::unless_empty(violations)
 }

@@ -67,7 +67,7 @@ pub(super) fn begin(
     vms: Vec<(VmId, OperationId)>,
 ) -> Result<(), Rejected> {
     if vms.is_empty() || vms.len() > BATCH_MAX {
-        let message = format!("must be 1 to {BATCH_MAX} VMs; these are {}", vms.len());
+        let message = format!("must be 1 to {BATCH_MAX} VMs, but has {}", vms.len());
         return Rejected::unless_empty(vec![Violation::new("vms", message)]);
     }
     let whole = operation::open_batch(draft, id, project)?;

@@ -104,7 +104,7 @@ fn make(
         limit::VMS_MAX,
     )?;
     if !start && spec.rent.as_ref().is_some_and(|rent| rent.spot) {
-        let message = "is there, and a spot machine cannot be stopped; have the VM start at once";
+        let message = "is set, and a spot machine cannot be stopped; start the VM when you create it";
         return Rejected::unless_empty(vec![Violation::new("spec.rent.spot", message)]);
     }
     // Only the source's image counts as already admitted. Everything else in the spec is checked.

@@ -65,7 +65,7 @@ impl std::str::FromStr for Mac {
 
 /// The error for a string that is not a valid [`Mac`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("a hardware address is six pairs of hexadecimal digits with colons between them")]
+#[error("a MAC address is six pairs of hexadecimal digits, separated by colons")]
 pub struct InvalidMac;
 
 impl Vm {
@@ -139,7 +139,7 @@ mod tests {
         let taken = [first[0], first[2]];
         let given = give(vm, Vec::new(), &cards(&["nat", "nat"]), |mac| taken.contains(&mac));
         assert_eq!(given, [first[1], first[3]]);
-        assert!(given.iter().all(|mac| mac.0[0] & 3 == 2), "of one machine, and of no maker");
+        assert!(given.iter().all(|mac| mac.0[0] & 3 == 2), "unicast and locally administered");
     }
 
     #[test]

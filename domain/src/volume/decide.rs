@@ -167,7 +167,7 @@ fn attach(
     let old = existing(draft.state(), id, None)?;
     let state = draft.state();
     let vm = state.vms.get(&vm).filter(|vm| vm.project == old.project).map(|vm| vm.id);
-    let vm = vm.ok_or_else(|| Rejected::not_found("VM", "of this id in the volume's project"))?;
+    let vm = vm.ok_or_else(|| Rejected::not_found("VM", "with this id in the volume's project"))?;
     if let Some(attached) = old.attached.filter(|attached| attached.vm != vm) {
         return Err(in_use(state, &old, attached.vm));
     }
@@ -211,7 +211,7 @@ fn attach(
 /// Where the volume is stored if it is attached to this VM on this host.
 fn place(volume: &Volume, vm: &Vm, host: &Host) -> Result<Place, Rejected> {
     let refuse = |why: String| {
-        let message = format!("VM {} cannot have volume {}: {why}", vm.name, volume.name);
+        let message = format!("VM {} cannot use volume {}: {why}", vm.name, volume.name);
         Err(Rejected::new(Reason::HostUnfit, message))
     };
     if let Some(missing) = volume.missing(host) {
@@ -228,7 +228,7 @@ fn place(volume: &Volume, vm: &Vm, host: &Host) -> Result<Place, Rejected> {
             (None, None) => refuse(format!("host {} does not have pool {pool}", host.name)),
         },
         None if vm.spec.failover.goes_elsewhere() => refuse(format!(
-            "the volume stays on host {}, and the VM starts elsewhere when that is lost; create the volume in a pool",
+            "the volume stays on host {}, but the VM fails over if that host is lost; create the volume in a pool",
             host.name
         )),
         None => Ok(Place::Host(host.id)),

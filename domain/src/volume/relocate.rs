@@ -117,7 +117,7 @@ fn way(
 ) -> Result<(HostId, Home), Rejected> {
     let Some(pool) = pool else {
         let message = format!(
-            "volume {} has no VM, to whose host it could be moved; attach it first",
+            "volume {} is not attached, so it has no host to move to; attach it first",
             old.name
         );
         return Err(Rejected::new(Reason::VmState, message));

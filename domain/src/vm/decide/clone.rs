@@ -87,7 +87,7 @@ fn check_clone(
     must(
         spec.rent.is_none(),
         "spec.rent",
-        "must be absent: the snapshot is on a host of its own".to_owned(),
+        "must be absent: the snapshot is on one of the cluster's own hosts".to_owned(),
     );
     Rejected::unless_empty(violations)
 }
