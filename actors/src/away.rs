@@ -89,16 +89,16 @@ async fn announce(store: &Store, rows: &[(Arc<LocalHost>, (HostId, Fence))], why
             let proposed = store.propose_as_node(Command::Host(away));
             match tokio::time::timeout(DECIDES_WITHIN, proposed).await {
                 Ok(decided) => decided.map_err(|error| error.to_string()),
-                Err(_) => Err(format!("nothing was decided in {DECIDES_WITHIN:?}")),
+                Err(_) => Err(format!("the absence was not committed within {DECIDES_WITHIN:?}")),
             }
         }
-        false => Err("the cluster speaks a protocol that knows no absences".to_owned()),
+        false => Err("the cluster's protocol does not support absences".to_owned()),
     };
     let mut told = JoinSet::new();
     for (local, (host, lease)) in rows {
         let is_extended = match &decided {
             Ok(answer) if is_extended(answer, *host) => Ok(()),
-            Ok(_) => Err("this node does not hold it".to_owned()),
+            Ok(_) => Err("this node does not hold the lease".to_owned()),
             Err(why) => Err(why.clone()),
         };
         let (local, warrant) = (local.clone(), Warrant { lease: lease.as_u64(), asked, ttl });
@@ -138,11 +138,11 @@ async fn tell_guard(local: &LocalHost, warrant: Warrant) -> Result<(), String> {
 fn warn(local: &LocalHost, why: &str) {
     match local.held_for() {
         Some(left) => tracing::warn!(
-            host = %local.name, why, left_s = left.as_secs(),
+            host = %local.name, why = why, left_s = left.as_secs(),
             "cannot extend the host's lease for the time this node is stopped; its guard ends guests that may start elsewhere, unless the node returns in time"
         ),
         None => {
-            tracing::warn!(host = %local.name, why, "cannot extend the host's lease for the time this node is stopped")
+            tracing::warn!(host = %local.name, why = why, "cannot extend the host's lease for the time this node is stopped")
         }
     }
 }
@@ -187,7 +187,7 @@ impl Guest {
             match asked {
                 Ok(true) => return false,
                 Ok(false) => {}
-                Err(error) => tracing::debug!(vm = %self.vm, %error, "a guest was not shut down"),
+                Err(error) => tracing::debug!(vm = %self.vm, %error, "cannot shut down a guest"),
             }
             if Instant::now() >= until {
                 break;

@@ -38,7 +38,7 @@ impl<K: Ord, T: Send + 'static> Errands<K, T> {
         for (key, task) in ended {
             match task.await {
                 Ok(answer) => answers.push((key, answer)),
-                Err(error) => tracing::error!(%error, "a task has failed; it is begun again"),
+                Err(error) => tracing::error!(%error, "a task failed; restarting it"),
             }
         }
         answers

@@ -111,8 +111,8 @@ impl ImageFiles {
         let left = Left { bytes: size_bytes, expected: self.expected.clone() };
         if !disk::has_room(&self.directory, expected, percent_max) {
             let message = format!(
-                "{size_bytes} bytes more would fill the node's disk beyond {percent_max} %; delete \
-                 images or VMs, or give it a larger one"
+                "another {size_bytes} bytes would fill the node's disk beyond {percent_max} %; delete \
+                 images or VMs, or enlarge the disk"
             );
             return Err(DriverError::new(ErrorKind::Capacity, message));
         }
@@ -142,7 +142,7 @@ impl ImageFiles {
     ) -> Result<(), DriverError> {
         for file in image.files.iter().filter(|file| self.path(file.sha256).is_none()) {
             let on_its_way = |_| {
-                let message = format!("image {} is still on its way to this node", image.name);
+                let message = format!("image {} is still being copied to this node", image.name);
                 DriverError::new(ErrorKind::Transient, message)
             };
             let turn = self.turn(file.sha256).lock_owned();
@@ -158,13 +158,13 @@ impl ImageFiles {
             });
             let fetched = tokio::time::timeout(PATIENCE, fetching).await.map_err(on_its_way)?;
             fetched.map_err(|error| {
-                DriverError::new(ErrorKind::Transient, format!("the copy broke off: {error}"))
+                DriverError::new(ErrorKind::Transient, format!("the copy was interrupted: {error}"))
             })??;
         }
         if !image.files.is_empty() && !image.holders.contains(&store.node()) {
             let held = Command::Image(ImageCommand::Held { image: image.id });
             if let Err(error) = store.propose_as_node(held).await {
-                tracing::debug!(%error, image = %image.name, "the copy was not reported");
+                tracing::debug!(%error, image = %image.name, "cannot report this node's copy of an image");
             }
         }
         Ok(())
@@ -351,5 +351,5 @@ fn wrong(what: &str) -> DriverError {
 }
 
 fn io(error: &std::io::Error) -> DriverError {
-    DriverError::new(ErrorKind::Transient, format!("the node's image files: {error}"))
+    DriverError::new(ErrorKind::Transient, format!("cannot access the node's image files: {error}"))
 }

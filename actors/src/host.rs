@@ -191,7 +191,7 @@ impl Actor for HostActor {
                     view = newest;
                 }
                 Err(error) => {
-                    tracing::debug!(%error, "the newest state cannot be read");
+                    tracing::debug!(%error, "cannot read the newest state");
                     acts = false;
                 }
             }

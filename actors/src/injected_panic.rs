@@ -36,7 +36,7 @@ pub fn watch() {
 pub(crate) fn may_panic() {
     let one_less = |due: usize| due.checked_sub(1);
     if DUE.try_update(Ordering::Relaxed, Ordering::Relaxed, one_less).is_ok() {
-        #[allow(clippy::panic, reason = "it is what a test wants")]
+        #[allow(clippy::panic, reason = "a test injects this panic")]
         {
             panic!("{WORDS}");
         }

@@ -85,7 +85,7 @@ impl Stepper for Leader {
 async fn tick(store: &Store) -> Option<u64> {
     let mark = store.view().state.mark;
     let ticked = store.propose_as_node(Command::Cluster(ClusterCommand::Tick(mark))).await;
-    let outcome = ticked.inspect_err(|error| tracing::debug!(%error, "time stands still")).ok()?;
+    let outcome = ticked.inspect_err(|error| tracing::debug!(%error, "cannot advance lease time")).ok()?;
     // A node that has just lost the leadership forwards its tick to the new leader.
     let applied = store.read(Consistency::AtLeast(outcome.revision)).await.ok()?.at?;
     (applied.node == store.node()).then_some(applied.term)

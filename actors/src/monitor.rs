@@ -250,7 +250,7 @@ mod tests {
             assert_eq!(read(Step::Minute), [(0, 1.5), (60, 6.0)], "{when}");
             assert_eq!(read(Step::Minutes10), [(0, 3.75)], "{when}");
         };
-        told("while it waits");
+        told("while it is buffered");
         monitor.write_some();
         told("when it is written");
         monitor.note(BEGIN + 70, BTreeMap::new());
@@ -261,6 +261,6 @@ mod tests {
             series.read(Step::Minutes10, BEGIN, BEGIN + 600).unwrap(),
             [(BEGIN, cpus(3.75))]
         );
-        assert_eq!(monitor.write_some(), 0, "nothing waits any more");
+        assert_eq!(monitor.write_some(), 0, "nothing is buffered any more");
     }
 }

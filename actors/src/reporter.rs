@@ -41,7 +41,7 @@ impl Reporter {
 
     /// Queues a report and waits until it is committed. Returns the revision that includes it.
     pub(crate) async fn report(&self, report: Report) -> Result<Revision, ProposeError> {
-        let gone = || ProposeError::Unknown("the reporter is gone".to_owned());
+        let gone = || ProposeError::Unknown("the reporter has stopped".to_owned());
         let (reply, answer) = oneshot::channel();
         self.queue.send((report, reply)).await.map_err(|_| gone())?;
         answer.await.map_err(|_| gone())?

@@ -134,7 +134,7 @@ impl Child {
         let pause = self.failures.note();
         tracing::warn!(
             actor = self.name,
-            why,
+            why = why,
             pause_ms = pause.as_millis(),
             "an actor ended unexpectedly; restarting it"
         );

@@ -118,7 +118,7 @@ impl Sample {
     }
 
     /// Returns the mean; `None` for no samples.
-    #[expect(clippy::cast_precision_loss, reason = "there are few")]
+    #[expect(clippy::cast_precision_loss, reason = "the number of samples is small")]
     fn mean(samples: &[Sample]) -> Option<Sample> {
         let sum = samples.iter().fold([0.0; 6], |mut sum, sample| {
             sum.iter_mut().zip(sample.values()).for_each(|(sum, value)| *sum += value);
@@ -342,10 +342,10 @@ mod tests {
         assert_eq!(
             (fine.len(), fine[0]),
             (354, (BEGIN + 3_600, 60.0)),
-            "an hour, but for a minute"
+            "one hour with a gap of one minute"
         );
         let minutes = read(&series, Step::Minute, BEGIN, end);
-        assert_eq!(minutes.len(), 118, "the last has not ended, one was not seen");
+        assert_eq!(minutes.len(), 118, "the last minute is incomplete, and one has no samples");
         assert!(
             minutes.iter().all(|(at_s, busy)| f64::from(*busy) == ((at_s - BEGIN) / 60) as f64)
         );

@@ -211,6 +211,6 @@ impl ZonesState {
             self.failures.entry(zone).or_insert_with(|| (Failures::default(), Instant::now()));
         let pause = failures.note();
         *until = Instant::now() + pause;
-        tracing::warn!(host = %zone, why, pause_ms = pause.as_millis(), "cannot drive a provider's zone; retrying");
+        tracing::warn!(host = %zone, why = why, pause_ms = pause.as_millis(), "cannot drive a provider's zone; retrying");
     }
 }

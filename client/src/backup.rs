@@ -48,7 +48,7 @@ impl Client {
         let (mut backup, mut bytes) = (None, 0);
         loop {
             let piece = tokio::time::timeout(SILENCE_MAX, pieces.message()).await;
-            let late = |_| Status::unavailable(format!("nothing came for {SILENCE_MAX:?}"));
+            let late = |_| Status::unavailable(format!("no data arrived for {SILENCE_MAX:?}"));
             let piece = piece.map_err(late).and_then(|piece| piece).map_err(refused)?;
             let Some(piece) = piece else { break };
             let Some(expected) = &backup else {
@@ -63,6 +63,6 @@ impl Client {
         file.sync_all().await.map_err(unwritten)?;
         backup
             .filter(|backup| backup.size_bytes == bytes)
-            .ok_or_else(|| refused(Status::data_loss("the backup is cut; ask again")))
+            .ok_or_else(|| refused(Status::data_loss("the backup is truncated; try again")))
     }
 }

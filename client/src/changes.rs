@@ -67,7 +67,7 @@ impl Changes {
         loop {
             let open = self.open();
             let attempt = tokio::time::timeout_at(deadline, open.ask(change.clone())).await;
-            let late = || Status::deadline_exceeded("no answer in time");
+            let late = || Status::deadline_exceeded("the request timed out");
             let status = match attempt.unwrap_or_else(|_| Err(late())) {
                 Ok(Answer::Refusal(refusal)) => {
                     let v1::Refusal { code, message, details } = refusal;
@@ -133,7 +133,7 @@ impl Open {
         let bytes = asked.encoded_len();
         if bytes > MESSAGE_BYTES_MAX {
             let message =
-                format!("the change takes {bytes} bytes; at most {MESSAGE_BYTES_MAX} are taken");
+                format!("the change has {bytes} bytes; the limit is {MESSAGE_BYTES_MAX}");
             return Err(Status::invalid_argument(message));
         }
         let place = self.sender.reserve().await.map_err(|_| broken())?;

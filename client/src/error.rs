@@ -19,7 +19,7 @@ pub enum Error {
     #[error("no node answered: {}", .0.message())]
     Unreachable(Box<Status>),
     /// The operation did not end in time; it continues.
-    #[error("operation {0} has not ended yet; it goes on")]
+    #[error("operation {0} has not finished yet; it keeps running")]
     Timeout(String),
 }
 
@@ -94,7 +94,7 @@ mod tests {
     #[test]
     fn transport_errors_are_retried_and_refusals_are_not() {
         for code in (1..17).map(Code::from) {
-            let said = Status::new(code, "a node's word");
+            let said = Status::new(code, "sent by a node");
             let again =
                 matches!(code, Code::Unavailable | Code::Cancelled | Code::DeadlineExceeded);
             assert_eq!(is_worth_another_try(&said), again, "{code:?}");

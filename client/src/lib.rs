@@ -210,7 +210,7 @@ impl Client {
                 Ok(Ok(answer)) => return Ok(answer.into_inner()),
                 Ok(Err(status)) if error::is_worth_another_try(&status) => status,
                 Ok(Err(status)) => return Err(Error::Refused(Box::new(status))),
-                Err(_) => Status::deadline_exceeded("no answer in time"),
+                Err(_) => Status::deadline_exceeded("the request timed out"),
             };
             said.insert(address.to_string(), status);
             self.nodes.move_on(current);

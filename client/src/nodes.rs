@@ -37,7 +37,7 @@ impl Nodes {
         server_name: &str,
     ) -> Result<Nodes, Error> {
         if addresses.is_empty() {
-            return Err(Error::Options("there is no endpoint to ask".to_owned()));
+            return Err(Error::Options("no endpoint is configured".to_owned()));
         }
         let tls = ClientTlsConfig::new()
             .ca_certificate(Certificate::from_pem(authority))

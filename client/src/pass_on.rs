@@ -49,9 +49,9 @@ impl Client {
                 {
                     return Ok(response);
                 }
-                Ok(Ok(_)) => Status::unavailable("the node cannot answer"),
+                Ok(Ok(_)) => Status::unavailable("the node is unavailable"),
                 Ok(Err(error)) => Status::from_error(Box::new(error)),
-                Err(_) => Status::deadline_exceeded("no answer in time"),
+                Err(_) => Status::deadline_exceeded("the request timed out"),
             };
             said.insert(address.to_string(), status);
             self.nodes.move_on(current);

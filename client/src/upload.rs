@@ -37,7 +37,7 @@ impl Client {
         mut progress: impl FnMut(u64),
     ) -> Result<String, Error> {
         if files.is_empty() {
-            return Err(Error::Options("there is no file".to_owned()));
+            return Err(Error::Options("there is no file to upload".to_owned()));
         }
         let mut said = BTreeMap::new();
         let first = self.nodes.current();
@@ -101,7 +101,7 @@ impl Client {
 }
 
 fn silent() -> Status {
-    Status::unavailable(format!("the node took nothing for {SILENCE_MAX:?}"))
+    Status::unavailable(format!("the upload made no progress for {SILENCE_MAX:?}"))
 }
 
 fn unreadable(file: &Upload, error: &std::io::Error) -> Status {

@@ -31,7 +31,7 @@ pub const SPARED_FAMILY: &str = "failover-stay";
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
     /// The guard did not respond.
-    #[error("the guard at {0} does not answer: {1}; check that novacron-guard is running")]
+    #[error("the guard at {0} does not respond: {1}; check that novacron-guard is running")]
     Silent(PathBuf, std::io::Error),
     /// The guard refused, for this reason.
     #[error("the guard refused: {0}")]

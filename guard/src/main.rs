@@ -67,7 +67,7 @@ fn main() -> ExitCode {
 }
 
 /// Standard error is the log: the unit's journal.
-#[allow(clippy::print_stderr, reason = "a guard has no logger that could be in its way")]
+#[allow(clippy::print_stderr, reason = "the guard avoids a logger, which could block it")]
 fn say(what: &str) {
     eprintln!("novacron-guard: {what}");
 }
@@ -102,7 +102,7 @@ fn run(options: &Options) -> Result<()> {
         };
         for stream in listener.incoming().flatten() {
             if let Err(error) = guard.answer(&stream) {
-                say(&format!("a request was not answered: {error}"));
+                say(&format!("cannot respond to a request: {error}"));
             }
         }
     });
@@ -145,7 +145,7 @@ impl Guard {
                     format!("{} resets the machine if this guard hangs", device.display())
                 }
                 false => format!(
-                    "{} stops when this guard is killed, so it is not relied on; guests are ended all the same",
+                    "{} stops when this guard is killed, so it is not relied on; the guard still ends guests",
                     device.display()
                 ),
             });
@@ -153,7 +153,7 @@ impl Guard {
         }
         let listener = listen_at(&options.socket)
             .with_context(|| format!("cannot listen on {}", options.socket.display()))?;
-        say(&format!("guards {}", instances.display()));
+        say(&format!("guarding {}", instances.display()));
         Ok(listener)
     }
 

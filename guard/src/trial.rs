@@ -57,6 +57,6 @@ pub(crate) fn try_out(guests: &Guests, instances: &Path) -> Result<()> {
     let _ = std::fs::remove_dir_all(&instance);
     let killed =
         ended.and_then(|status: ExitStatus| status.signal()) == Some(Signal::KILL.as_raw());
-    ensure!(killed, "cannot end processes; run the guard as root");
+    ensure!(killed, "cannot kill processes; run the guard as root");
     Ok(())
 }

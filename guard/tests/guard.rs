@@ -1,5 +1,5 @@
 //! Runs the guard as a process, with dummy guests.
-#![allow(clippy::unwrap_used, clippy::panic, reason = "a test that cannot go on fails")]
+#![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 
 use std::{
     path::{Path, PathBuf},
@@ -94,7 +94,7 @@ fn run(directory: &Path) -> Child {
 fn await_file(path: &Path) {
     let begun = Instant::now();
     while !path.exists() {
-        assert!(begun.elapsed() < Duration::from_secs(10), "{} is not there", path.display());
+        assert!(begun.elapsed() < Duration::from_secs(10), "{} does not exist", path.display());
         std::thread::sleep(Duration::from_millis(5));
     }
 }
@@ -102,7 +102,7 @@ fn await_file(path: &Path) {
 fn await_end(child: &mut Child) {
     let begun = Instant::now();
     while child.try_wait().unwrap().is_none() {
-        assert!(begun.elapsed() < Duration::from_secs(12), "it goes on");
+        assert!(begun.elapsed() < Duration::from_secs(12), "the guest is still running");
         std::thread::sleep(Duration::from_millis(5));
     }
 }
@@ -152,13 +152,13 @@ fn guests_are_killed_only_when_the_lease_expires() {
     let mut again = host.guest("e", OURS);
     std::thread::sleep(SECOND / 2);
     for kept in [&mut again, &mut spared, &mut foreign, &mut elsewhere] {
-        assert!(runs(kept), "it was not to be ended");
+        assert!(runs(kept), "the guard killed a guest that it must spare");
     }
     host.ask(Request::End).unwrap();
     await_end(&mut again);
     await_end(&mut spared);
     for mut kept in [foreign, elsewhere] {
-        assert!(runs(&mut kept), "it was not to be ended");
+        assert!(runs(&mut kept), "the guard killed a guest that it must spare");
         kept.kill().unwrap();
         kept.wait().unwrap();
     }
@@ -189,7 +189,7 @@ fn dismissed_guard_kills_no_guests() {
     std::thread::sleep(9 * SECOND / 2);
     host.restart();
     std::thread::sleep(SECOND / 2);
-    assert!(runs(&mut guest), "ended for nobody");
+    assert!(runs(&mut guest), "a dismissed guard killed the guest");
     assert!(matches!(host.ask(may(7)), Err(Error::Refused(_))));
     // A renewal puts the guard back in use.
     host.hold(7, SECOND);

@@ -1,5 +1,5 @@
 //! Placement scenarios: a list of hosts, a list of VMs, and the expected hosts of the VMs.
-#![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
+#![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 use std::fmt::Write as _;
 

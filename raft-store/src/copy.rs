@@ -40,7 +40,7 @@ struct Summary {
 /// Why a copy is not used.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum CopyError {
-    #[error("there is none")]
+    #[error("there is no copy")]
     Absent,
     #[error("sled panicked")]
     Panicked,
@@ -123,7 +123,7 @@ fn read(db: &sled::Db) -> Result<View, CopyError> {
         }
     }
     if fingerprint != summary.fingerprint {
-        return Err(wrong("rows are missing or left over"));
+        return Err(wrong("the rows do not match their fingerprint"));
     }
     let mut count = 0;
     let floor = summary.meta.events_floor;
@@ -136,11 +136,11 @@ fn read(db: &sled::Db) -> Result<View, CopyError> {
         }
     }
     if count != summary.events {
-        return Err(wrong("events are missing or left over"));
+        return Err(wrong("the number of events does not match the summary"));
     }
     let state = loader.finish().map_err(|error| CopyError::Wrong(error.to_string()))?;
     if codec::encode(&state.meta()) != codec::encode(&summary.meta) {
-        return Err(wrong("the rows do not fit the summary"));
+        return Err(wrong("the rows do not match the summary"));
     }
     let header = summary.header;
     Ok(View { state, at: header.at, members: header.members, members_at: header.members_at })

@@ -90,7 +90,7 @@ impl Marker {
         file.read_to_end(&mut bytes).map_err(DamageError::io(path))?;
         let mut marker: Marker = codec::decode(&bytes).map_err(|error| {
             let what =
-                format!("{error} (if a newer program ran here, install that and keep the data)");
+                format!("{error} (if a newer release ran here, install it and keep the data)");
             let file = path.to_owned();
             DamageError::Damaged { file, offset: 0, what }
         })?;

@@ -9,7 +9,7 @@ pub enum DamageError {
     /// A file is corrupt.
     #[error(
         "{} is damaged at byte {offset}: {what}; this node must not serve. If the other nodes are \
-         well, run `novacron node reset` here and join again; else restore a backup",
+         healthy, run `novacron node reset` here and join again; otherwise restore a backup",
         file.display()
     )]
     Damaged {
@@ -30,8 +30,8 @@ pub enum DamageError {
     },
     /// The directory's files contradict each other, or data is missing.
     #[error(
-        "{}: {what}; this node must not serve. If the other nodes are well, run `novacron node \
-         reset` here and join again; else restore a backup",
+        "{}: {what}; this node must not serve. If the other nodes are healthy, run `novacron node \
+         reset` here and join again; otherwise restore a backup",
         directory.display()
     )]
     Inconsistent {
@@ -63,8 +63,8 @@ impl DamageError {
     }
 
     pub(crate) fn forgot(directory: &std::path::Path) -> DamageError {
-        let what = "it was put back to an older copy, or the disk has lost what was synced: other nodes remember \
-                    that this one acknowledged more than it knows";
+        let what = "it was replaced by an older copy, or the disk lost synced data: other nodes know \
+                    that this node acknowledged data that it no longer has";
         DamageError::Inconsistent { directory: directory.to_owned(), what: what.to_owned() }
     }
 }

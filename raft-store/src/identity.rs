@@ -107,7 +107,7 @@ impl Authority {
         let der = certificate(certificate_pem)?;
         let (_, parsed) = x509_parser::parse_x509_certificate(&der).map_err(read)?;
         if parsed.public_key().raw != key.subject_public_key_info() || !parsed.is_ca() {
-            return Err(read("the authority's certificate and key do not belong together"));
+            return Err(read("the CA's certificate and key do not match"));
         }
         let issuer = Issuer::from_ca_cert_pem(certificate_pem, key)?;
         let (certificate_pem, key_pem) = (certificate_pem.to_owned(), key_pem.to_owned());

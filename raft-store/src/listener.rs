@@ -210,7 +210,7 @@ async fn handshake(tls: &TlsAcceptor, mut tcp: TcpStream) -> std::io::Result<Tls
     );
     tcp.write_all(answer.as_bytes()).await?;
     tcp.shutdown().await?;
-    Err(std::io::Error::other("the caller speaks no TLS"))
+    Err(std::io::Error::other("the client does not use TLS"))
 }
 
 fn builder(limits: &Limits) -> auto::Builder<TokioExecutor> {

@@ -56,7 +56,7 @@ pub(crate) fn recover(
     if view.at.map(|at| at.index) < log.purged.map(|purged| purged.index) {
         return Err(damage.unwrap_or_else(|| DamageError::Inconsistent {
             directory: directory.root().to_owned(),
-            what: "no snapshot reaches the log".to_owned(),
+            what: "no snapshot covers the purged part of the log".to_owned(),
         }));
     }
     // A snapshot older than the start of the log is useless to a peer. Without it, Raft builds a new one.

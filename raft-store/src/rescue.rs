@@ -44,7 +44,7 @@ impl Stopped {
     /// If the directory is in use, has never been used, or is damaged.
     pub fn open(root: &Path) -> Result<Stopped, StoreError> {
         if !root.join("marker").exists() {
-            return Err(StoreError::Raft(format!("{} holds no node", root.display())));
+            return Err(StoreError::Raft(format!("{} is not a node's data directory", root.display())));
         }
         Stopped::open_as(root, StoreId::default())
     }
@@ -121,7 +121,7 @@ pub async fn restore(root: &Path, saved: &State, anew: Anew) -> Result<State, St
     let node = anew.node.clone();
     let stopped = Stopped::open_as(root, node.store)?;
     if stopped.view.at.is_some() {
-        return Err(StoreError::Raft(format!("{} holds a node already", root.display())));
+        return Err(StoreError::Raft(format!("{} already holds a node's data", root.display())));
     }
     let state = saved.skip(node.id).alone(anew, environment::wall_ms());
     stopped.begin_with(state, &node).await
@@ -146,7 +146,7 @@ impl Store {
         let file = snapshot::write(directory, header, &view.state)?;
         let state = read_backup(&file.path)?;
         if state != view.state {
-            let what = "it is not what was written".to_owned();
+            let what = "the file differs from what was written".to_owned();
             return Err(DamageError::Damaged { file: file.path, offset: 0, what });
         }
         Ok(file.path)

@@ -143,7 +143,7 @@ pub(crate) fn parse(path: &Path, file: impl Read) -> Result<(SnapshotFile, State
         let mut rest = frame.as_slice();
         while let Some((length, tail)) = rest.split_first_chunk::<4>() {
             let length = u32::from_le_bytes(*length) as usize;
-            let encoded = tail.get(..length).ok_or_else(|| reader.damaged("a record is cut"))?;
+            let encoded = tail.get(..length).ok_or_else(|| reader.damaged("a record is truncated"))?;
             let record = codec::decode(encoded).map_err(|error| reader.newer(&error))?;
             loader.push(record).map_err(|error| match error {
                 RecordError::Newer(_) => {
@@ -157,12 +157,12 @@ pub(crate) fn parse(path: &Path, file: impl Read) -> Result<(SnapshotFile, State
             rest = &tail[length..];
         }
         if !rest.is_empty() {
-            return Err(reader.damaged("a record is cut"));
+            return Err(reader.damaged("a record is truncated"));
         }
     }
     let state = loader.finish().map_err(|error| reader.damaged(&error.to_string()))?;
     if header.at.is_some_and(|at| at.index != state.index) {
-        return Err(reader.damaged("the header and the state are of different entries"));
+        return Err(reader.damaged("the header and the state have different log indexes"));
     }
     Ok((SnapshotFile { path: path.to_owned(), header }, state))
 }
@@ -199,13 +199,13 @@ impl<R: Read> Reader<R> {
     fn begin(path: &Path, file: R) -> Result<Reader<R>, DamageError> {
         let mut reader = Reader { path: path.to_owned(), file, offset: 0 };
         if reader.take(MAGIC.len())? != MAGIC {
-            return Err(reader.damaged("this is no snapshot"));
+            return Err(reader.damaged("the file is not a snapshot"));
         }
         Ok(reader)
     }
 
     fn header(&mut self) -> Result<Header, DamageError> {
-        let frame = self.frame()?.ok_or_else(|| self.damaged("there is no header"))?;
+        let frame = self.frame()?.ok_or_else(|| self.damaged("the header is missing"))?;
         codec::decode(&frame).map_err(|error| self.newer(&error))
     }
 
@@ -216,7 +216,7 @@ impl<R: Read> Reader<R> {
             |at: usize| u32::from_le_bytes([head[at], head[at + 1], head[at + 2], head[at + 3]]);
         let (length, crc) = (number(0) as usize, number(4));
         if length > FRAME_BYTES_MAX {
-            return Err(self.damaged("a frame is longer than any is written"));
+            return Err(self.damaged("a frame exceeds the size limit"));
         }
         let packed = self.take(length)?;
         if crc32fast::hash(&packed) != crc {
@@ -231,7 +231,7 @@ impl<R: Read> Reader<R> {
             .and_then(|decoder| decoder.take(limit).read_to_end(&mut plain));
         let count = unpacked.map_err(|error| self.damaged(&error.to_string()))?;
         if count >= FRAME_BYTES_MAX {
-            return Err(self.damaged("a frame is longer than any is written"));
+            return Err(self.damaged("a frame exceeds the size limit"));
         }
         Ok(Some(plain))
     }
@@ -240,7 +240,7 @@ impl<R: Read> Reader<R> {
         let mut bytes = vec![0; count];
         self.file.read_exact(&mut bytes).map_err(|error| {
             if error.kind() == std::io::ErrorKind::UnexpectedEof {
-                return self.damaged("the file is cut");
+                return self.damaged("the file is truncated");
             }
             // An I/O error is not damage: the file may be intact.
             DamageError::io(&self.path)(error)

@@ -117,7 +117,7 @@ fn decode(state: &State, index: u64, bytes: &Bytes) -> io::Result<Envelope> {
     let envelope: Envelope = codec::decode(bytes).map_err(|error| {
         let message = format!(
             "entry {index}: {error}; this program is older than the one that wrote it, or the \
-             entry is damaged: it stops before it applies what it does not know"
+             entry is damaged: the node stops instead of applying it"
         );
         io::Error::new(io::ErrorKind::InvalidData, message)
     })?;
@@ -136,7 +136,7 @@ fn decode(state: &State, index: u64, bytes: &Bytes) -> io::Result<Envelope> {
     {
         let message = format!(
             "this node's state differs from the leader's at entry {}: it has diverged and must \
-             not serve; run `novacron node reset` and join again, and report it",
+             not serve; run `novacron node reset` and join again, and report a bug",
             mark.index
         );
         return Err(io::Error::new(io::ErrorKind::InvalidData, message));

@@ -133,7 +133,7 @@ impl Store {
         let (core, stopped) = (store.core.clone(), store.running.stop.subscribe());
         let ebbing = log_size::watch(core.clone(), stopped.clone());
         let sealing = core.clone().seal(Arc::downgrade(&store.running.directory), stopped.clone());
-        let running = Arc::get_mut(&mut store.running).expect("nobody else has it yet");
+        let running = Arc::get_mut(&mut store.running).expect("it is not shared yet");
         running.copier = Some(copier.map_err(DamageError::io(&copy.0))?);
         let serving = transport::serve(listener, tls, core, stopped);
         running.serve(async {

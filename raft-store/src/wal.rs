@@ -132,7 +132,7 @@ impl dyn Journal + '_ {
     pub(crate) async fn write_durably(&self, records: Vec<Record>) -> io::Result<()> {
         let (sender, receiver) = tokio::sync::oneshot::channel();
         self.write(records, Box::new(move |result| drop(sender.send(result))));
-        receiver.await.unwrap_or_else(|_| Err(io::Error::other("the log's writer is gone")))
+        receiver.await.unwrap_or_else(|_| Err(io::Error::other("the log's writer has stopped")))
     }
 }
 
@@ -176,7 +176,7 @@ impl Wal {
         if past.begun && recovered.tail.segment == 0 {
             return Err(DamageError::Inconsistent {
                 directory: directory.to_owned(),
-                what: "the log is gone, though this directory was in use".to_owned(),
+                what: "the log is missing, although this directory was in use".to_owned(),
             });
         }
         let index = Arc::new(RwLock::new(recovered.index));

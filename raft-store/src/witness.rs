@@ -165,11 +165,11 @@ impl Witness {
     /// Checks that this node may vote and acknowledge entries.
     pub(crate) fn takes_part(&self) -> Result<(), &'static str> {
         if *self.forgot.borrow() {
-            return Err("the node has forgotten what it acknowledged");
+            return Err("the node has lost acknowledged data");
         }
         if self.is_unproven() {
             return Err(
-                "the node's data directory is a copy: it waits until others say that nothing is missing",
+                "the node's data directory is a copy: it waits for peers to confirm that it is complete",
             );
         }
         Ok(())

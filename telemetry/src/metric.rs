@@ -248,14 +248,14 @@ impl Number for bool {
 }
 
 impl Number for u64 {
-    #[expect(clippy::cast_precision_loss, reason = "beyond 2^53 nobody counts one by one")]
+    #[expect(clippy::cast_precision_loss, reason = "precision beyond 2^53 is not needed")]
     fn to_f64(self) -> f64 {
         self as f64
     }
 }
 
 impl Number for usize {
-    #[expect(clippy::cast_precision_loss, reason = "beyond 2^53 nobody counts one by one")]
+    #[expect(clippy::cast_precision_loss, reason = "precision beyond 2^53 is not needed")]
     fn to_f64(self) -> f64 {
         self as f64
     }

@@ -103,14 +103,14 @@ pub fn start(options: Options) -> Result<(), String> {
     processor.set_resource(&resource.build());
     let scope = InstrumentationScope::builder("novacron").build();
     let teller = Teller { processor, scope, below: threshold(options.percent) };
-    TELLER.set(teller).map_err(|_| "traces are told already".to_owned())
+    TELLER.set(teller).map_err(|_| "tracing has already been started".to_owned())
 }
 
 #[expect(
     clippy::cast_possible_truncation,
     clippy::cast_sign_loss,
     clippy::cast_precision_loss,
-    reason = "a part of 2 to the 56th, which is what the numbers have bits for"
+    reason = "the result is at most 2^56, and rounding is harmless"
 )]
 fn threshold(percent: f64) -> u64 {
     (percent.clamp(0.0, 100.0) / 100.0 * (1_u64 << 56) as f64) as u64
@@ -284,7 +284,7 @@ impl SpanExporter for Counted {
         SPANS.of([outcome]).increment(count);
         let was_failing = self.is_failing.swap(sent.is_err(), Ordering::Relaxed);
         if let (Err(error), false) = (&sent, was_failing) {
-            tracing::warn!(%error, "the collector does not take traces; they are lost until it does");
+            tracing::warn!(%error, "cannot export traces to the collector; they are lost until it recovers");
         }
         sent
     }

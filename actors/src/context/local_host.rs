@@ -102,7 +102,7 @@ impl FormerGuard {
                     "the previously configured guard was dismissed and no longer ends guests"
                 );
             }
-            Err(error) => tracing::debug!(%error, "a former guard does not know that it is one"),
+            Err(error) => tracing::debug!(%error, "cannot dismiss the previously configured guard"),
         }
     }
 }

@@ -78,7 +78,7 @@ impl Claim {
     /// Like `put_off`, for an unresponsive driver. Uses a fixed reason, since the error varies while a driver keeps
     /// restarting.
     fn unanswered(&mut self, pause: Duration, standing: Standing) -> bool {
-        self.rest("its driver does not answer".to_owned(), pause, standing)
+        self.rest("its driver does not respond".to_owned(), pause, standing)
     }
 
     fn rest(&mut self, why: String, pause: Duration, standing: Standing) -> bool {
@@ -129,7 +129,7 @@ impl HostState {
                 if self.claim.unanswered(pause, standing) {
                     tracing::warn!(host = %self.tools.host.name, %error, "the host's driver does not respond; retrying");
                 }
-                let why = format!("its driver does not answer: {error}");
+                let why = format!("its driver does not respond: {error}");
                 self.tools.host.note_refusal(Some(why));
                 return false;
             }
@@ -141,7 +141,7 @@ impl HostState {
         };
         if let Err(why) = owned {
             if self.claim.put_off(why.clone(), true, standing) {
-                tracing::warn!(host = %self.tools.host.name, why, "this node cannot drive the host; retrying");
+                tracing::warn!(host = %self.tools.host.name, why = why, "this node cannot drive the host; retrying");
             }
             self.tools.host.note_refusal(Some(why));
             return false;
@@ -172,7 +172,7 @@ impl HostState {
             }
             Err(error) => {
                 host.note_refusal(Some(match named_so(state, host) {
-                    Some(node) => format!("{error}: node {node} controls that one"),
+                    Some(node) => format!("{error}: node {node} drives the host with that name"),
                     None => error.to_string(),
                 }));
                 if self.claim.refused(&error, standing) {
@@ -210,13 +210,13 @@ mod tests {
     // Pause the clock, so that no delay elapses on a slow machine.
     #[tokio::test(start_paused = true)]
     async fn refused_claims_back_off_until_the_rows_change() {
-        let refusal = ProposeError::from(Rejected::new(Reason::NameTaken, "another one's"));
+        let refusal = ProposeError::from(Rejected::new(Reason::NameTaken, "the name is taken"));
         let mut claim = Claim::default();
         assert!(claim.is_due(NOW));
         for pause_ms in [500, 1_000, 2_000, 4_000, 5_000, 5_000] {
             let before = Instant::now();
             let is_news = claim.refused(&refusal, NOW);
-            assert_eq!(is_news, pause_ms == 500, "it was told already");
+            assert_eq!(is_news, pause_ms == 500, "the reason was already logged");
             let pause = claim.not_before - before;
             assert!(pause >= Duration::from_millis(pause_ms * 3 / 4), "{pause:?}");
             assert!(pause <= Duration::from_millis(pause_ms * 5 / 4 + 100), "{pause:?}");

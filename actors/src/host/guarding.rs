@@ -111,7 +111,7 @@ async fn soon<T>(answer: impl Future<Output = Result<T, DriverError>>) -> Result
     const PATIENCE: Duration = Duration::from_secs(2);
     match tokio::time::timeout(PATIENCE, answer).await {
         Ok(answer) => answer.map_err(|error| error.to_string()),
-        Err(_) => Err(format!("the driver does not answer within {PATIENCE:?}")),
+        Err(_) => Err(format!("the driver did not respond within {PATIENCE:?}")),
     }
 }
 
@@ -143,7 +143,7 @@ mod tests {
     async fn hanging_driver_delays_a_renewal_only_briefly() {
         let begun = tokio::time::Instant::now();
         let hangs = soon(pending::<Result<(), DriverError>>()).await;
-        assert_eq!(hangs.unwrap_err(), "the driver does not answer within 2s");
+        assert_eq!(hangs.unwrap_err(), "the driver did not respond within 2s");
         assert!(begun.elapsed() < Duration::from_secs(3));
         assert_eq!(soon(ready(Ok(7))).await, Ok(7));
     }

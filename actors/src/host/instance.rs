@@ -32,7 +32,7 @@ pub(super) const ASKED: &str = "asked";
 /// Exit reason: the provider is still working, so check again later.
 pub(super) const PENDING: &str = "pending";
 /// Exit reason: the action failed, and the failure has already been reported.
-pub(super) const KNOWN: &str = "it fails as before";
+pub(super) const KNOWN: &str = "it failed with the same error as before";
 /// Timeout of a driver call. A call that times out may still have taken effect.
 const CALL_TIMEOUT: Duration = Duration::from_millis(limit::DRIVER_CALL_MS_MAX);
 /// Attempts before a transient failure is reported.
@@ -220,7 +220,7 @@ impl Task {
             };
             if let Some(error) = &failure {
                 if error.kind == ErrorKind::Fenced {
-                    return Err(format!("another owner acts: {error}"));
+                    return Err(format!("a newer owner has taken over: {error}"));
                 }
                 tracing::debug!(instance = %self.row.id, action = ?self.action, %error, "an action failed");
             }
@@ -242,7 +242,7 @@ impl Task {
                 }
                 (Ok(seen), failure, _) => return self.report(&seen, failure, more).await,
                 (Err(_), _, Some(pause)) => tokio::time::sleep(pause).await,
-                (Err(error), _, None) => return Err(format!("cannot observe: {error}")),
+                (Err(error), _, None) => return Err(format!("cannot observe the instance: {error}")),
             }
         }
     }
@@ -254,7 +254,7 @@ impl Task {
         let Err(error) = brought else { return Ok(()) };
         match within(self.driver().observe(self.row.vm)).await {
             Ok(seen) => self.report(&seen, Some(error), More::default()).await,
-            Err(error) => Err(format!("cannot observe: {error}")),
+            Err(error) => Err(format!("cannot observe the instance: {error}")),
         }
     }
 

@@ -68,7 +68,7 @@ impl Task {
             return Err(error.to_string());
         }
         let seen = within(self.driver().observe(self.row.vm)).await;
-        let seen = seen.map_err(|error| format!("cannot observe: {error}"))?;
+        let seen = seen.map_err(|error| format!("cannot observe the instance: {error}"))?;
         let at_rest = self.row.phase.is_at_rest();
         let left = match seen.observed {
             Observed::Stopped(Ended::Migrated) | Observed::Absent => true,
@@ -90,7 +90,7 @@ impl Task {
         if self.row.phase.next(seen.observed) == self.row.phase {
             let more = More { progress: Some(progress), ..More::default() };
             if let Err(why) = self.report(&seen, None, more).await {
-                tracing::debug!(%vm, why, "progress was not told");
+                tracing::debug!(%vm, why = why, "cannot report the progress of a migration");
             }
         }
     }
@@ -98,7 +98,7 @@ impl Task {
     /// Observes whether the guest has arrived, after its source has ended. Reports any state except `Incoming`.
     pub(super) async fn observe_arrival(&self) -> Result<(), String> {
         let seen = within(self.driver().observe(self.row.vm)).await;
-        let seen = seen.map_err(|error| format!("cannot observe: {error}"))?;
+        let seen = seen.map_err(|error| format!("cannot observe the instance: {error}"))?;
         if seen.observed == Observed::Incoming {
             tokio::time::sleep(LOOK).await;
             return Ok(());
@@ -129,7 +129,7 @@ impl Task {
                 && (!agent || self.agent_answers(migration).await == Some(true))
             {
                 let seen = within(self.driver().observe(vm)).await;
-                let seen = seen.map_err(|error| format!("cannot observe: {error}"))?;
+                let seen = seen.map_err(|error| format!("cannot observe the instance: {error}"))?;
                 let more = More { life: Some(Life::Seen), ..More::default() };
                 return self.report(&seen, None, more).await;
             }
@@ -138,11 +138,11 @@ impl Task {
             tokio::time::sleep(LOOK).await;
         }
         if !asked {
-            return Err("the guest could not be asked for a sign of life".to_owned());
+            return Err("cannot check the guest for a sign of life".to_owned());
         }
         let why = format!("the guest has shown no sign of life for {} s", SIGN_OF_LIFE.as_secs());
         let seen = within(self.driver().observe(vm)).await;
-        let seen = seen.map_err(|error| format!("cannot observe: {error}"))?;
+        let seen = seen.map_err(|error| format!("cannot observe the instance: {error}"))?;
         let more = More { life: Some(Life::Missed), ..More::default() };
         self.report(&seen, Some(DriverError::new(ErrorKind::Transient, why)), more).await
     }

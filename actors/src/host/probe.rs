@@ -69,7 +69,7 @@ impl Question {
         let failed = answer.is_err();
         let command = OperationCommand::Probed { operation: self.operation, answer };
         match self.tools.store.propose_as_node(Command::Operation(command)).await {
-            Ok(_) if failed => "the driver does not answer".to_owned(),
+            Ok(_) if failed => "the driver does not respond".to_owned(),
             Ok(_) => FINISHED.to_owned(),
             Err(error) => error.to_string(),
         }

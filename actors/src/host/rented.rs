@@ -125,7 +125,7 @@ impl Task {
                     Some(failure) => failure.to_string(),
                     // The machine is being created or changed, or may still appear.
                     None if may_pass(error.kind) => PENDING.to_owned(),
-                    None => format!("cannot observe: {error}"),
+                    None => format!("cannot observe the instance: {error}"),
                 });
             }
         };

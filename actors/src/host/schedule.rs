@@ -69,7 +69,7 @@ impl HostState {
             Some(why) => {
                 metrics::failed(instance::NAME);
                 if why != instance::KNOWN && why != BLOCKED {
-                    tracing::warn!(instance = %instance, why, "an action on an instance failed; retrying");
+                    tracing::warn!(instance = %instance, why = why, "an action on an instance failed; retrying");
                 }
                 self.ready.remove(instance);
                 let delay = if why == BLOCKED { RETRY_BLOCKED } else { RETRY };

@@ -77,7 +77,7 @@ impl HostState {
         }
         while let Some(reported) = reports.join_next().await {
             if let Ok(Err(error)) = reported {
-                tracing::debug!(%error, "what was seen was not reported");
+                tracing::debug!(%error, "cannot report an instance's observed state");
             }
         }
         if is_zone {
@@ -103,7 +103,7 @@ impl HostState {
         }
         let command = HostCommand::Pools { host: host.id, fence: row.fence, pools };
         if let Err(error) = self.tools.store.propose_as_node(Command::Host(command)).await {
-            tracing::debug!(host = %host.name, %error, "its pools were not told");
+            tracing::debug!(host = %host.name, %error, "cannot report the host's pools");
         }
     }
 
@@ -119,7 +119,7 @@ impl HostState {
             return;
         }
         let Ok(Ok(seen)) = tokio::time::timeout(PATIENCE, host.driver.space()).await else {
-            tracing::debug!(host = %host.name, "its driver does not say how full its disks are");
+            tracing::debug!(host = %host.name, "cannot get the disk usage from the host's driver");
             return;
         };
         let space = state.news_of_space(row, seen);
@@ -128,7 +128,7 @@ impl HostState {
         }
         let command = HostCommand::Space { host: host.id, fence: row.fence, space };
         if let Err(error) = self.tools.store.propose_as_node(Command::Host(command)).await {
-            tracing::debug!(host = %host.name, %error, "how full its disks are was not reported");
+            tracing::debug!(host = %host.name, %error, "cannot report the host's disk usage");
             return;
         }
         self.next_word = Instant::now() + PAUSE;
@@ -150,7 +150,7 @@ impl HostState {
         }
         let both = async { tokio::try_join!(host.driver.cpus(), host.driver.lacks()) };
         let Ok(Ok((cpus, lacks))) = tokio::time::timeout(PATIENCE, both).await else {
-            tracing::debug!(host = %host.name, "its driver does not say what it can do");
+            tracing::debug!(host = %host.name, "cannot get the capabilities of the host's driver");
             return;
         };
         let (id, fence) = (host.id, row.fence);
@@ -159,7 +159,7 @@ impl HostState {
             (lacks != row.lacks).then_some(HostCommand::Capabilities { host: id, fence, lacks });
         for command in [cpus, lacks].into_iter().flatten() {
             if let Err(error) = self.tools.store.propose_as_node(Command::Host(command)).await {
-                tracing::debug!(host = %host.name, %error, "what its driver can do was not reported");
+                tracing::debug!(host = %host.name, %error, "cannot report the capabilities of the host's driver");
                 return;
             }
         }

@@ -45,7 +45,7 @@ mod tests {
             assert_eq!(at - Instant::now(), Duration::from_millis(900));
             tokio::time::advance(Duration::from_millis(after_ms)).await;
             assert_eq!(waits.end(instance, told_ms), late_ms, "after {after_ms} ms");
-            assert_eq!(waits.end(instance, told_ms), told_ms, "it waits no more");
+            assert_eq!(waits.end(instance, told_ms), told_ms, "the wait has ended");
         }
     }
 }

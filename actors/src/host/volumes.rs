@@ -165,7 +165,7 @@ impl HostState {
     async fn tell_of_volumes(&self, command: VolumeCommand) {
         let told = self.tools.store.propose_as_node(Command::Volume(command)).await;
         if let Err(error) = told {
-            tracing::debug!(host = %self.tools.host.name, %error, "what was done with disks was not reported");
+            tracing::debug!(host = %self.tools.host.name, %error, "cannot report a copy or removal of disks");
         }
     }
 }

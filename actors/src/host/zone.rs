@@ -105,7 +105,7 @@ impl HostState {
             !is_listed && !goes(state, instance) && difference(instance, None).is_some()
         });
         let missing: Vec<VmId> = missing.map(|instance| instance.vm).collect();
-        let later = || DriverError::new(ErrorKind::Throttled, "it is asked for later");
+        let later = || DriverError::new(ErrorKind::Throttled, "the lookup is deferred to the next sweep");
         unseen.extend(missing.iter().skip(ASKED_MAX).map(|vm| (*vm, later())));
         let driver = &self.tools.host.driver;
         let asked = stream::iter(missing.into_iter().take(ASKED_MAX)).map(|vm| async move {
@@ -117,7 +117,7 @@ impl HostState {
             match answer {
                 Ok(seen) => drop(observed.insert(vm, seen)),
                 Err(error) => {
-                    tracing::debug!(%vm, %error, "a rented machine was not listed, and may be there");
+                    tracing::debug!(%vm, %error, "cannot look up a rented machine that was not listed");
                     unseen.insert(vm, error);
                 }
             }
@@ -130,7 +130,7 @@ impl HostState {
         let found = match within(host.driver.orphans(&state.vms_around(host.id))).await {
             Ok(found) => found,
             Err(error) => {
-                tracing::debug!(host = %host.name, %error, "machines that no VM wants were not listed");
+                tracing::debug!(host = %host.name, %error, "cannot list the machines that belong to no VM");
                 return;
             }
         };

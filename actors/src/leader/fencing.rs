@@ -112,7 +112,7 @@ async fn fence(store: Store, agent: FencingAgent, host: Host) {
     let newest = match store.read(Consistency::Linearizable).await {
         Ok(newest) => newest,
         Err(error) => {
-            tracing::debug!(%error, "the newest state cannot be read");
+            tracing::debug!(%error, "cannot read the newest state");
             return;
         }
     };
@@ -122,7 +122,7 @@ async fn fence(store: Store, agent: FencingAgent, host: Host) {
     }
     tracing::warn!(host = %host.name, program = %agent.program.display(), "the host is unreachable; powering it off with its fencing agent");
     if let Err(why) = run(&agent).await {
-        tracing::error!(host = %host.name, why, "the fencing agent failed; retrying");
+        tracing::error!(host = %host.name, why = why, "the fencing agent failed; retrying");
         return;
     }
     let command = HostCommand::PoweredOff { host: host.id, boot, fence: host.fence };
@@ -147,7 +147,7 @@ async fn run(agent: &FencingAgent) -> Result<(), String> {
         .map_err(|error| format!("cannot start {}: {error}", agent.program.display()))?;
     let ended = tokio::time::timeout(agent.timeout, child.wait_with_output()).await;
     let output = ended
-        .map_err(|_| format!("no answer in {:?}", agent.timeout))?
+        .map_err(|_| format!("the agent did not finish within {:?}", agent.timeout))?
         .map_err(|error| error.to_string())?;
     if output.status.success() {
         return Ok(());

@@ -128,7 +128,7 @@ async fn relocate(store: &Store, state: &State, explain: bool) {
     for rows in rows.chunks(limit::BATCH_MAX) {
         let command = Command::Instance(InstanceCommand::Relocate(rows.to_vec()));
         if let Err(error) = store.propose_as_node(command).await {
-            tracing::debug!(%error, "a failover was not decided");
+            tracing::debug!(%error, "cannot commit a failover");
         }
     }
     propose(store, state, plan, InstanceCommand::Place, explain).await;
@@ -152,7 +152,7 @@ async fn evacuate(store: &Store, state: &State) {
     if let Err(error) =
         store.propose_as_node(Command::Instance(InstanceCommand::Evacuate(rows))).await
     {
-        tracing::debug!(%error, "an evacuation was not decided");
+        tracing::debug!(%error, "cannot commit an evacuation");
     }
 }
 
@@ -169,7 +169,7 @@ async fn propose(
             Place { vm, instance, host }
         });
         if let Err(error) = store.propose_as_node(Command::Instance(how(rows.collect()))).await {
-            tracing::debug!(%error, "a placement was not decided");
+            tracing::debug!(%error, "cannot commit a placement");
         }
     }
     let news: BTreeMap<_, _> = plan
@@ -183,7 +183,7 @@ async fn propose(
     if explain && !news.is_empty() {
         let command = Command::Vm(VmCommand::Unplaceable(news));
         if let Err(error) = store.propose_as_node(command).await {
-            tracing::debug!(%error, "a reason was not recorded");
+            tracing::debug!(%error, "cannot record why VMs are unplaceable");
         }
     }
 }

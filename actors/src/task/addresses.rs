@@ -62,7 +62,7 @@ async fn tell(store: &Store, found: Vec<Reached>) {
     for rows in found.chunks(limit::BATCH_MAX) {
         let command = Command::Instance(InstanceCommand::Reached(rows.to_vec()));
         if let Err(error) = store.propose_as_node(command).await {
-            tracing::debug!(%error, "where guests are reached was not told");
+            tracing::debug!(%error, "cannot report the guests' addresses");
         }
     }
 }

@@ -156,7 +156,7 @@ impl Alerts {
                     continue;
                 }
                 if let Err(why) = send(receiver, &payload, None).await {
-                    tracing::warn!(receiver = %receiver.name, why, "cannot refresh firing alerts at a receiver; retrying");
+                    tracing::warn!(receiver = %receiver.name, why = why, "cannot refresh firing alerts at a receiver; retrying");
                 }
             }
         }))
@@ -188,7 +188,7 @@ fn voters(store: &Store) -> Voters {
 
 async fn propose(store: &Store, command: AlertCommand) {
     if let Err(error) = store.propose_as_node(Command::Alert(command)).await {
-        tracing::debug!(%error, "nothing came of it for alerts");
+        tracing::debug!(%error, "cannot commit a command about alerts");
     }
 }
 
@@ -224,12 +224,12 @@ async fn deliver(
         }
     }
     let answer = match (failures.is_empty(), took.is_empty()) {
-        (true, true) => Ok("there was nothing that anybody had not heard".to_owned()),
-        (true, false) => Ok(format!("told {}", took.join(", "))),
+        (true, true) => Ok("no receiver needed a notification".to_owned()),
+        (true, false) => Ok(format!("notified {}", took.join(", "))),
         (false, _) => Err(failures.join("; ")),
     };
     if let Err(why) = &answer {
-        tracing::warn!(%operation, why, "cannot send a notification about alerts to all receivers");
+        tracing::warn!(%operation, why = why, "cannot send a notification about alerts to all receivers");
     }
     let told = payload.alerts.iter();
     let told = told.map(|(alert, _)| ((alert.rule.clone(), alert.of), alert.state)).collect();
@@ -271,7 +271,7 @@ async fn send(receiver: &Receiver, payload: &Payload, key: Option<String>) -> Re
         return Ok(());
     }
     // Leave out the response body: it may echo the request, including the credential.
-    Err(format!("it answers {status}"))
+    Err(format!("the receiver responded with {status}"))
 }
 
 fn client(receiver: &Receiver) -> Result<reqwest::Client, reqwest::Error> {

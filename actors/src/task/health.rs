@@ -75,7 +75,7 @@ impl PeriodicTask for Health {
             let command = Command::Node(NodeCommand::Report(Box::new(report)));
             match context.store.propose_as_node(command).await {
                 Ok(_) => *self = Health { told: Some(Instant::now()), slowest_sync_ms: 0 },
-                Err(error) => tracing::debug!(%error, "the node's health was not reported"),
+                Err(error) => tracing::debug!(%error, "cannot report the node's health"),
             }
         }
     }

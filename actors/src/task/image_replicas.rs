@@ -40,7 +40,7 @@ impl PeriodicTask for ImageReplicas {
                 // Each command updates some of the image's VMs. The image gets its size once all are done.
                 let measured = ImageCommand::Measured { image: image.id, disk_mib };
                 if let Err(error) = store.propose_as_node(Command::Image(measured)).await {
-                    tracing::debug!(%error, image = %image.name, "its size was not reported");
+                    tracing::debug!(%error, image = %image.name, "cannot report the image's size");
                 }
             }
         }

@@ -34,7 +34,7 @@ impl PeriodicTask for LeaseRenewal {
             let answer = match store.propose_as_node(Command::Host(renew)).await {
                 Ok(answer) => answer,
                 Err(error) => {
-                    tracing::debug!(%error, "leases were not renewed");
+                    tracing::debug!(%error, "cannot renew the leases");
                     continue;
                 }
             };

@@ -124,7 +124,7 @@ async fn count(hosts: &[std::sync::Arc<LocalHost>], state: &State) -> Vec<Counte
 #[expect(
     clippy::cast_precision_loss,
     clippy::cast_possible_truncation,
-    reason = "what is shown to people"
+    reason = "the values are only displayed"
 )]
 fn rates(old: Usage, new: Usage, within: Duration) -> Sample {
     // A restarted guest's counters start from zero. A counter also drops when a disk or NIC is removed; its rate is
@@ -159,8 +159,8 @@ mod tests {
                 200.0,
                 "used",
             ),
-            (Usage { cpu_ns: 15_000_000_000, network_sent_bytes: 10, ..old }, 1.0, 0.0, "a card"),
-            (Usage { cpu_ns: 1_000_000_000, network_sent_bytes: 10, ..old }, 0.1, 1.0, "a guest"),
+            (Usage { cpu_ns: 15_000_000_000, network_sent_bytes: 10, ..old }, 1.0, 0.0, "NIC removed"),
+            (Usage { cpu_ns: 1_000_000_000, network_sent_bytes: 10, ..old }, 0.1, 1.0, "restarted"),
         ] {
             let rates = rates(old, new, within);
             assert_eq!((rates.cpus, rates.sent), (cpus, sent), "{what}");

@@ -107,7 +107,7 @@ async fn read(
                 let (provider, region, why) = (*provider, region.clone(), error.message);
                 let command = ProviderCommand::OffersFailed { provider, region, why };
                 if let Err(error) = store.propose_as_node(Command::Provider(command)).await {
-                    tracing::debug!(provider = %row.name, %error, "the failure was not recorded");
+                    tracing::debug!(provider = %row.name, %error, "cannot record the failure to read machine types");
                 }
             }
             return again(RETRY);
@@ -141,7 +141,7 @@ async fn read(
     match store.propose_as_node(Command::Provider(command)).await {
         Ok(_) => again(if lost_spot { RETRY_SPOT } else { INTERVAL }),
         Err(error) => {
-            tracing::debug!(provider = %row.name, %error, "machine types were not recorded");
+            tracing::debug!(provider = %row.name, %error, "cannot record the machine types");
             again(RETRY)
         }
     }

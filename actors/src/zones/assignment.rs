@@ -61,7 +61,7 @@ mod tests {
         let place = |node| turn([b"provider", region.as_bytes()], nodes.iter().copied(), node);
         order.sort_by_key(|node| place(*node));
         let places: Vec<_> = order.iter().map(|node| place(*node)).collect();
-        assert_eq!(places, (0..nodes.len()).collect::<Vec<_>>(), "two ask for {region} at once");
+        assert_eq!(places, (0..nodes.len()).collect::<Vec<_>>(), "two nodes claim {region} at once");
         order
     }
 

@@ -60,7 +60,7 @@ pub(super) fn unseal_raw<T: DeserializeOwned>(key: &[u8], sealed: &[u8]) -> Resu
 }
 
 fn checked<'a>(key: &[u8], sealed: &'a [u8]) -> Result<&'a [u8], String> {
-    let (crc, value) = sealed.split_first_chunk::<4>().ok_or("a value is cut")?;
+    let (crc, value) = sealed.split_first_chunk::<4>().ok_or("a value is truncated")?;
     if checksum(key, value) != *crc {
         return Err("a checksum does not match".to_owned());
     }
@@ -73,12 +73,12 @@ pub(super) struct Packer(zstd::bulk::Compressor<'static>);
 impl Packer {
     pub(super) fn new() -> Packer {
         // Creating a compressor and compressing fail only when out of memory.
-        Packer(zstd::bulk::Compressor::new(PACKED_LEVEL).expect("a compressor can be made"))
+        Packer(zstd::bulk::Compressor::new(PACKED_LEVEL).expect("creating a compressor succeeds"))
     }
 
     pub(super) fn seal<T: Serialize>(&mut self, key: &Key, value: &T) -> Vec<u8> {
         let encoded = codec::encode(value);
-        let packed = self.0.compress(&encoded).expect("what lies in memory is compressed");
+        let packed = self.0.compress(&encoded).expect("compressing in memory succeeds");
         [&checksum(&key.bytes(), &packed), packed.as_slice()].concat()
     }
 }

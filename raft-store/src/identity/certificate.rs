@@ -37,7 +37,7 @@ pub(crate) fn peer_node(der: &[u8], cluster: ClusterId) -> Result<NodeId, Identi
             GeneralName::URI(uri) => uri.strip_prefix(&prefix)?.parse().ok(),
             _ => None,
         });
-    node.ok_or_else(|| read("the certificate is for no node of this cluster"))
+    node.ok_or_else(|| read("the certificate does not belong to a node of this cluster"))
 }
 
 /// Returns the cluster id in a node's certificate, without verifying the certificate.
@@ -57,7 +57,7 @@ pub fn cluster_of(der: &[u8]) -> Result<ClusterId, IdentityError> {
             return cluster.parse().map_err(read);
         }
     }
-    Err(read("the certificate is no node's"))
+    Err(read("the certificate does not belong to a node"))
 }
 
 /// Converts a certificate from DER to PEM.

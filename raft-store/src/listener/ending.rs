@@ -159,7 +159,7 @@ mod tests {
         }
         stop.send_replace(true);
         let ended = tokio::time::timeout(Duration::from_secs(10), serving).await;
-        ended.expect("it waits").unwrap();
+        ended.expect("the listener did not stop").unwrap();
         let _ = wire.read_to_end(&mut said).await;
         assert!(said.ends_with(b"0\r\n\r\n"), "{}", said.escape_ascii());
     }

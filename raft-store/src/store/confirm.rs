@@ -197,7 +197,7 @@ fn answers(
     let opened = async move { client.confirm(request).await.map(tonic::Response::into_inner) };
     let answers = stream::once(opened).try_flatten();
     let answers = answers.map(|frame| wire::unpack(&frame?));
-    let ended = stream::once(future::ready(Err(Status::unavailable("the node has gone"))));
+    let ended = stream::once(future::ready(Err(Status::unavailable("the peer closed the stream"))));
     until_broken(answers.chain(ended)).map(move |answer| (node, answer)).boxed()
 }
 

@@ -146,7 +146,7 @@ impl Core {
         }
         StoreError::Raft(match &self.raft.metrics().borrow_watched().running_state {
             Err(fatal) => fatal.to_string(),
-            Ok(()) => "it has ended".to_owned(),
+            Ok(()) => "stopped".to_owned(),
         })
     }
 }

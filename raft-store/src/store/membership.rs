@@ -133,7 +133,7 @@ impl Store {
             return self.core.hand_over_here(to).await;
         }
         let Some(address) = self.core.pool.address(leader) else {
-            return refuse(format!("it is not known where node {leader} is"));
+            return refuse(format!("the address of node {leader} is unknown"));
         };
         let mut request = self.core.pool.request(leader, wire::pack(&to));
         request.set_timeout(self.core.timing.deadline);
@@ -224,7 +224,7 @@ impl Core {
         let refuse = |why: &str| Err(ProposeError::Unavailable(why.to_owned()));
         let status = self.status();
         if !status.leads {
-            return refuse("this node does not lead");
+            return refuse("this node is not the leader");
         }
         if to == status.node {
             return Ok(());
@@ -240,7 +240,7 @@ impl Core {
         let caught_up = matched + LAG_MAX >= status.last_index.unwrap_or(0);
         let heard = follower.and_then(|f| f.silent_ms).is_some_and(|ms| ms <= SILENCE_MS_MAX);
         if !caught_up || !heard {
-            return refuse("the node is behind or is not heard of");
+            return refuse("the node is lagging or unreachable");
         }
         let handed = self.raft.trigger().transfer_leader(to).await;
         if let Err(error) = handed {

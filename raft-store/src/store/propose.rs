@@ -29,10 +29,10 @@ pub enum ProposeError {
     #[error(transparent)]
     Rejected(#[from] Rejected),
     /// The command was not executed: there is currently no leader with a quorum.
-    #[error("the cluster cannot decide at present: {0}")]
+    #[error("the cluster cannot commit changes right now: {0}")]
     Unavailable(String),
     /// The command may have been executed. With a request id it is safe to retry.
-    #[error("it is not known whether this was done: {0}")]
+    #[error("the outcome of the request is unknown: {0}")]
     Unknown(String),
 }
 
@@ -95,7 +95,7 @@ impl Core {
             let attempt = self.propose_once(propose.clone(), leader);
             let proposed = match tokio::time::timeout_at(deadline, attempt).await {
                 Ok(proposed) => proposed,
-                Err(_) => Proposed::Unknown("no answer in time".to_owned()),
+                Err(_) => Proposed::Unknown("the proposal timed out".to_owned()),
             };
             let why = match proposed {
                 Proposed::Accepted(outcome) => return Ok(outcome),
@@ -105,7 +105,7 @@ impl Core {
                     if let Some(outcome) = lost.outcome(rejected, only_by) {
                         return Err(outcome);
                     }
-                    lost.why = format!("an attempt was lost, the next was refused: {why}");
+                    lost.why = format!("an attempt got no response, and the retry was refused: {why}");
                     why
                 }
                 Proposed::NotLeader(leader) => {
@@ -137,7 +137,7 @@ impl Core {
             return Ok(());
         }
         let message = format!(
-            "this needs protocol {}, and the cluster speaks {speaks} until every node runs this version; upgrade \
+            "this needs protocol {}, but the cluster uses {speaks} until every node runs this version; upgrade \
              the others first",
             command.protocol()
         );
@@ -224,13 +224,13 @@ impl Core {
             return Proposed::Unknown(error.to_string());
         }
         let Ok(written) = written.await else {
-            return Proposed::Unknown("the node stops".to_owned());
+            return Proposed::Unknown("the node is stopping".to_owned());
         };
         match written {
             Ok(response) => match response.data {
                 Answer(Some(Ok(outcome))) => Proposed::Accepted(outcome),
                 Answer(Some(Err(rejected))) => Proposed::Rejected(rejected),
-                Answer(None) => Proposed::Unknown("the entry was answered by another".to_owned()),
+                Answer(None) => Proposed::Unknown("the log has another entry in its place".to_owned()),
             },
             Err(ClientWriteError::ForwardToLeader(forward)) => match forward.leader_id {
                 Some(leader) => Proposed::NotLeader(Some(leader)),

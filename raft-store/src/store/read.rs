@@ -33,10 +33,10 @@ pub enum Consistency {
 #[derive(Clone, Debug, thiserror::Error)]
 pub enum ReadError {
     /// The leader did not provide a read index, or this node did not catch up in time.
-    #[error("this node cannot serve the read: {0}; try another")]
+    #[error("this node cannot serve the read: {0}; try another node")]
     Unavailable(String),
     /// The revision is from another epoch, whose history a recovery discarded.
-    #[error("revision {0} belongs to a history that is no more; list again")]
+    #[error("revision {0} is from before a recovery or restore; list again")]
     OtherEpoch(Revision),
 }
 
@@ -77,7 +77,7 @@ impl Core {
                 Ok(ReadFrom::Entry(at)) => return Ok(at),
                 Ok(ReadFrom::NotLeader(_)) => "there is no leader".to_owned(),
                 Ok(ReadFrom::Unavailable(why)) => why,
-                Err(_) => "the leader did not answer in time".to_owned(),
+                Err(_) => "the leader did not respond in time".to_owned(),
             };
             let next = Instant::now() + pauses.next().unwrap_or_default();
             if next >= deadline {
@@ -152,7 +152,7 @@ impl Core {
         match tokio::time::timeout_at(deadline, reached).await {
             Ok(Ok(view)) => Ok(view.clone()),
             Ok(Err(_)) => Err(ReadError::Unavailable("the node is stopping".to_owned())),
-            Err(_) => Err(ReadError::Unavailable("it is behind and did not catch up".to_owned())),
+            Err(_) => Err(ReadError::Unavailable("it is lagging and did not catch up in time".to_owned())),
         }
     }
 
@@ -173,7 +173,7 @@ impl Core {
         match tokio::time::timeout_at(deadline, reached).await {
             Ok(Ok(view)) => Ok(view.clone()),
             Ok(Err(_)) => Err(ReadError::Unavailable("the node is stopping".to_owned())),
-            Err(_) => Err(ReadError::Unavailable("it is behind and did not catch up".to_owned())),
+            Err(_) => Err(ReadError::Unavailable("it is lagging and did not catch up in time".to_owned())),
         }
     }
 
@@ -196,7 +196,7 @@ impl Core {
         if (self.environment.clocks.since_boot)().saturating_sub(sent) <= age {
             return Ok(view);
         }
-        Err(ReadError::Unavailable(format!("it could not show a view younger than {age:?}")))
+        Err(ReadError::Unavailable(format!("it cannot prove that its state is at most {age:?} old")))
     }
 }
 

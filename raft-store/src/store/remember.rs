@@ -115,7 +115,7 @@ impl Core {
             );
         } else if asks {
             tracing::warn!(
-                ?heard,
+                heard = ?heard,
                 ?voters,
                 "the data directory is a copy; this node takes part once a majority of the voters confirms that nothing is missing. If some of them are gone for good and the others have a quorum, run `novacron node reset` here and join again"
             );

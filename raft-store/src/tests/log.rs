@@ -168,7 +168,7 @@ async fn flip_bits(past: Past, step: usize) {
     let whole = wal.index().clone();
     drop(wal);
     let files = segments(directory.path());
-    assert!(files.len() >= 2, "the test wants several segments");
+    assert!(files.len() >= 2, "the test needs several segments");
     let (mut refused, mut cut, mut harmless) = (0, 0, 0);
     for file in &files {
         let good = std::fs::read(file).unwrap();

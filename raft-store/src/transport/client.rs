@@ -311,6 +311,6 @@ impl RaftNetworkV2<TypeConfig> for Connection {
         if accepted {
             return Ok(Ok(()));
         }
-        Err(RPCError::Unreachable(Unreachable::from_string("it does not take the leadership")))
+        Err(RPCError::Unreachable(Unreachable::from_string("the peer refused the leadership")))
     }
 }

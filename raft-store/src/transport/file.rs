@@ -46,7 +46,7 @@ impl Fetch {
         from: NodeId,
         file: Digest,
     ) -> Result<Option<Fetch>, String> {
-        let address = pool.address(from).ok_or_else(|| format!("nobody knows node {from}"))?;
+        let address = pool.address(from).ok_or_else(|| format!("the address of node {from} is unknown"))?;
         let mut client = pool.client_for(Traffic::Files, from, &address);
         let asked = client.fetch(pool.request(from, wire::pack(&file)));
         match tokio::time::timeout(SILENCE_MAX, asked).await {
@@ -75,5 +75,5 @@ fn said(status: &Status) -> String {
 }
 
 fn silent() -> String {
-    format!("the node was silent for {SILENCE_MAX:?}")
+    format!("the node sent nothing for {SILENCE_MAX:?}")
 }

@@ -64,7 +64,7 @@ mod tests {
         let mut sent = None;
         let looks = |mut frames: ReceiverStream<Frame>| {
             sent = frames.next().now_or_never().flatten();
-            Err(Status::cancelled("it was looked at"))
+            Err(Status::cancelled("cancelled by the test"))
         };
         assert!(HeartbeatStream::begin(client, looks, first.clone()).await.is_err());
         assert_eq!(sent, Some(first));

@@ -73,7 +73,7 @@ mod tests {
                 sleep_until(begun + Duration::from_millis(at_ms)).await;
                 match what {
                     'w' => waits.notify_one(),
-                    request => requests.send(request).await.expect("somebody sends"),
+                    request => requests.send(request).await.expect("the receiver is open"),
                 }
             }
         });

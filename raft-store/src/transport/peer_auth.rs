@@ -34,16 +34,16 @@ impl PeerAuth {
     pub(super) fn caller<T>(&self, request: &Request<T>) -> Result<NodeId, Status> {
         let me = &self.core.me;
         let denied = |what: &str| Status::permission_denied(what.to_owned());
-        let header = header_of(request.metadata()).ok_or_else(|| denied("there is no header"))?;
+        let header = header_of(request.metadata()).ok_or_else(|| denied("the peer header is missing"))?;
         let node = identify(request, me.cluster).map_err(|why| denied(&why))?;
         if header.cluster[..] != me.cluster.into_untyped_uuid().as_bytes()[..] {
             return Err(denied("the caller belongs to another cluster"));
         }
         if header.from != node {
-            return Err(denied("the certificate is another node's"));
+            return Err(denied("the certificate belongs to another node"));
         }
         if header.to != me.node {
-            return Err(denied("another node is meant; its address was given to this one"));
+            return Err(denied("the request is for another node, whose address this node now has"));
         }
         if header.group != 0 {
             return Err(Status::unimplemented("there is only group 0"));
@@ -69,7 +69,7 @@ impl PeerAuth {
         let mut boots = self.boots.lock().unwrap_or_else(PoisonError::into_inner);
         let newest = boots.entry(node).or_default();
         if header.boots < *newest {
-            return Err(denied("a newer process of the node has called"));
+            return Err(denied("a newer process of the calling node has connected"));
         }
         *newest = header.boots;
         Ok(node)
@@ -83,10 +83,10 @@ impl PeerAuth {
         let greeting = greeting.and_then(|bytes| codec::decode::<Greeting>(&bytes).ok());
         match greeting.map_or(Ok(()), |greeting| self.core.pool.witness.meet(node, &greeting)) {
             Ok(()) => Ok(node),
-            Err(Forgot::Receiver) => Err(Status::failed_precondition("this node has forgotten")),
+            Err(Forgot::Receiver) => Err(Status::failed_precondition("this node has lost acknowledged data")),
             Err(Forgot::Sender) => {
                 let why =
-                    "the node has acknowledged more than it knows; its directory is an older copy";
+                    "the node has lost acknowledged data; its directory is an older copy";
                 let mut status = Status::permission_denied(why);
                 status.metadata_mut().insert(FORGOT, MetadataValue::from_static("1"));
                 Err(status)

@@ -41,7 +41,7 @@ pub(super) async fn pour(mut coming: Streaming<Frame>, mut into: WriteHalf<Duple
 
 /// Opens a connection to a node.
 pub(crate) async fn connect(pool: &Pool, to: NodeId) -> Result<DuplexStream, String> {
-    let address = pool.address(to).ok_or_else(|| format!("nobody knows node {to}"))?;
+    let address = pool.address(to).ok_or_else(|| format!("the address of node {to} is unknown"))?;
     let (end, into, frames) = pipe();
     let mut client = pool.client_for(Traffic::Files, to, &address);
     let asked = client.connect_to_driver(pool.request(to, frames));
@@ -51,9 +51,9 @@ pub(crate) async fn connect(pool: &Pool, to: NodeId) -> Result<DuplexStream, Str
             Ok(end)
         }
         Ok(Err(status)) if status.code() == Code::Unimplemented => {
-            Err(format!("node {to} runs an older version, which takes no guests; upgrade it"))
+            Err(format!("node {to} runs an older version that cannot receive guests; upgrade it"))
         }
         Ok(Err(status)) => Err(format!("node {to}: {}", status.message())),
-        Err(_) => Err(format!("node {to} was silent for {PATIENCE:?}")),
+        Err(_) => Err(format!("node {to} did not respond within {PATIENCE:?}")),
     }
 }

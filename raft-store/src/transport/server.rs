@@ -145,14 +145,14 @@ impl Peer for Service {
         self.peer_auth.member(&request)?;
         let mut pieces = request.into_inner();
         let first = pieces.message().await?;
-        let first = first.ok_or_else(|| Status::invalid_argument("nothing was sent"))?;
+        let first = first.ok_or_else(|| Status::invalid_argument("the snapshot stream is empty"))?;
         let first: wire::AnnounceSnapshot = wire::unpack(&first)?;
         let received = self.receive(pieces).await?;
         let path = received.0.clone();
         let read = self.core.environment.aside.run(move || snapshot::read(&path));
         let (file, state) = read.await.map_err(fatal)?.map_err(fatal)?;
         if file.header != first.header {
-            return Err(Status::invalid_argument("another snapshot was announced"));
+            return Err(Status::invalid_argument("the snapshot does not match its announcement"));
         }
         let members = openraft::Membership::try_from(first.header.members).map_err(fatal)?;
         let meta = SnapshotMeta {
@@ -196,7 +196,7 @@ impl Peer for Service {
         let caller = self.peer_auth.caller(&request)?;
         let propose: wire::Propose = wire::unpack(request.get_ref())?;
         if matches!(propose.principal, Principal::Node(node) if node != caller) {
-            return Err(Status::permission_denied("a node speaks for itself and for its clients"));
+            return Err(Status::permission_denied("a node may not propose as another node"));
         }
         let proposed = self.core.propose_here(propose).await;
         // The caller waits for this commit, so send it the commit index without delay.
@@ -247,7 +247,7 @@ impl Peer for Service {
         let (end, into, frames) = pipe::pipe();
         let taken = self.core.connections.get().is_some_and(|taker| taker.try_send(end).is_ok());
         if !taken {
-            return Err(Status::unavailable("it takes no connections for its drivers at present"));
+            return Err(Status::unavailable("the node is not accepting driver connections"));
         }
         tokio::spawn(pipe::pour(request.into_inner(), into));
         Ok(Response::new(Box::pin(frames.map(Ok))))

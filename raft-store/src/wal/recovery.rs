@@ -83,7 +83,7 @@ pub(super) fn recover(
         // If no frame has been read yet, any later valid frame shows that the start of the log is lost.
         let wanted = if begun.is_some() { tail.link.sequence } else { 0 };
         if let Some(later) = frame::find_later(&bytes, at, wanted, key) {
-            let what = format!("a broken frame is followed by a whole one at byte {later}");
+            let what = format!("a broken frame is followed by a valid one at byte {later}");
             return Err(damaged(at, &what));
         }
         let cut =

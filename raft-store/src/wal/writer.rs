@@ -130,7 +130,7 @@ impl Writer {
     fn commit(&mut self, batch: &mut [Write]) -> io::Result<()> {
         if self.failed {
             return Err(io::Error::other(
-                "an earlier write failed; what the disk holds is unknown",
+                "an earlier write failed; the disk's content is unknown",
             ));
         }
         let result = self.write(batch);
@@ -169,7 +169,7 @@ impl Writer {
         let seal = NonZeroU32::new(self.seal.load(Ordering::Relaxed));
         let (mut bytes, mut after) = frame::encode(records, self.link, seal);
         if bytes.len() > frame::PAYLOAD_BYTES_MAX {
-            return Err(io::Error::other("a record is longer than a frame may be"));
+            return Err(io::Error::other("a record exceeds the size limit of a frame"));
         }
         if self.segment.end + bytes.len() as u64 > self.segment.capacity && self.segment.end > 0 {
             self.rotate(bytes.len() as u64)?;

@@ -61,7 +61,7 @@ async fn directory_in_use_or_without_its_log_is_refused() {
     match cluster.try_open(1).await {
         Err(StoreError::Damage(error)) => {
             let error = error.to_string();
-            assert!(error.contains("the log is gone") && error.contains("node reset"), "{error}");
+            assert!(error.contains("the log is missing") && error.contains("node reset"), "{error}");
         }
         Err(other) => panic!("{other}"),
         Ok(_) => panic!("it started empty"),

@@ -214,7 +214,7 @@ impl Cluster {
                     return store.clone();
                 }
             }
-            assert!(tokio::time::Instant::now() < deadline, "nobody leads");
+            assert!(tokio::time::Instant::now() < deadline, "there is no leader");
             tokio::time::sleep(Duration::from_millis(50)).await;
         }
     }

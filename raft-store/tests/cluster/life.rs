@@ -65,7 +65,7 @@ async fn reading_the_status_does_not_block_raft() {
     };
     let done = tokio::time::timeout(Duration::from_secs(60), proposals).await;
     stop.store(true, Ordering::Relaxed);
-    done.expect("the node stands still");
+    done.expect("the node is blocked");
     assert!(looks.join().unwrap() > 0);
 }
 

@@ -1,5 +1,5 @@
 //! Several nodes in one process, over real TCP and mutual TLS on loopback.
-#![allow(clippy::unwrap_used, clippy::panic, reason = "a test that cannot go on fails")]
+#![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 
 mod failure;
 mod harness;

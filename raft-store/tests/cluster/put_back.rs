@@ -35,12 +35,12 @@ async fn write(cluster: &Cluster, text: &str) {
 
 /// Asserts that the node stops and refuses to restart.
 async fn is_refused(cluster: &Cluster, node: NodeId, store: Store) {
-    let why = tokio::time::timeout(PATIENCE, store.stopped()).await.expect("it takes part");
+    let why = tokio::time::timeout(PATIENCE, store.stopped()).await.expect("the node did not stop");
     assert!(matches!(why, StoreError::Damage(_)), "{why}");
     store.shutdown().await;
     drop(store);
     tokio::time::sleep(Duration::from_millis(300)).await;
-    let why = cluster.try_open(node).await.err().expect("it starts again");
+    let why = cluster.try_open(node).await.err().expect("the node restarted");
     assert!(matches!(why, StoreError::Damage(_)), "{why}");
     let why = why.to_string();
     assert!(why.contains("older copy") && why.contains("novacron node reset"), "{why}");
