@@ -7,19 +7,19 @@ import { fileURLToPath } from "node:url";
 import { gzipSync } from "node:zlib";
 import { chromium } from "playwright-core";
 import { startNodes } from "../test/nodes.mjs";
-import { circumstances, write } from "./book.mjs";
-import { ask, start } from "./cluster.mjs";
+import { environment, write } from "./report.mjs";
+import { callApi, start } from "./cluster.mjs";
 import { serve } from "./server.mjs";
 
 const web = dirname(dirname(fileURLToPath(import.meta.url)));
-const pause = (ms) => new Promise((wake) => setTimeout(wake, ms));
+const sleep = (ms) => new Promise((wake) => setTimeout(wake, ms));
 const rounds = async (count, measure) => {
   const figures = [];
   for (let round = 0; round < count; round++) figures.push(await measure(round));
   return figures;
 };
 
-/** The title of each row, who takes it, and what limits it. */
+/** Each row's title, the function that measures it, and its bottleneck. */
 const ROWS = {
   1: ["Script and style, gzipped, without console and screen", sizes],
   2: ["First paint, beside an empty page of the same server", firstPaint],
@@ -65,7 +65,7 @@ async function firstPaint() {
       const entry = () => performance.getEntriesByName("first-contentful-paint")[0]?.startTime;
       return (await page.waitForFunction(entry)).jsonValue();
     };
-    // In turn, so that both meet the same machine.
+    // Alternate, so that both run under the same load.
     return rounds(15, async () => [await paint("/"), await paint("/empty")]);
   });
   await cluster.end();
@@ -77,8 +77,8 @@ const JUMPS = 60;
 
 async function manyVms() {
   const cluster = await start("--nodes", "1", "--hosts", "100", "--seed-vms", String(VMS));
-  const running = async () => JSON.parse(await (await ask(cluster, { path: "/v1/projects/-/vms?counts=true&page.pageSize=1" })).text()).counts.phases.running;
-  while ((await running()) !== VMS) await pause(1000);
+  const running = async () => JSON.parse(await (await callApi(cluster, { path: "/v1/projects/-/vms?counts=true&page.pageSize=1" })).text()).counts.phases.running;
+  while ((await running()) !== VMS) await sleep(1000);
   const taken = await withPage(cluster, (page, address) => rounds(5, () => lookThrough(page, address)));
   await cluster.end();
   const of = (name) => taken.map((round) => round[name]);
@@ -102,7 +102,7 @@ async function lookThrough(page, address) {
     const { metrics } = await tools.send("Performance.getMetrics");
     return Object.fromEntries(metrics.map(({ name, value }) => [name, value]));
   };
-  /** What the main thread works until `done`, in milliseconds. */
+  /** The main thread's busy time until `done`, ms. */
   const cost = async (act) => {
     const before = await worked();
     const result = await act();
@@ -140,20 +140,20 @@ async function scrollThrough(jumps) {
 }
 
 const PAGES = 500;
-const LASTING_S = 20;
+const DURATION_S = 20;
 
 async function idlePages() {
   const cluster = await start("--nodes", "1", "--hosts", "3", "--seed-vms", "100");
-  await pause(5000);
+  await sleep(5000);
   const alone = await rounds(2, () => load(cluster.pid));
-  const { revision } = JSON.parse(await (await ask(cluster, { path: "/v1/cluster" })).text());
+  const { revision } = JSON.parse(await (await callApi(cluster, { path: "/v1/cluster" })).text());
   const pages = [];
-  // A few at a time, as a node has to shake hands with each.
+  // A few at a time, because each needs a TLS handshake.
   while (pages.length < PAGES) pages.push(...(await Promise.all(Array.from({ length: 50 }, () => openPage(cluster, revision)))));
-  await pause(5000);
+  await sleep(5000);
   const before = pages.reduce((sum, page) => sum + page.bytes(), 0);
   const open = await rounds(2, () => load(cluster.pid));
-  const bytes = (pages.reduce((sum, page) => sum + page.bytes(), 0) - before) / PAGES / (2 * LASTING_S);
+  const bytes = (pages.reduce((sum, page) => sum + page.bytes(), 0) - before) / PAGES / (2 * DURATION_S);
   pages.forEach((page) => page.close());
   await cluster.end();
   return [
@@ -169,20 +169,20 @@ async function load(pid) {
     return Number(user) + Number(system);
   };
   const before = await ticks();
-  await pause(1000 * LASTING_S);
-  return ((await ticks()) - before) / LASTING_S;
+  await sleep(1000 * DURATION_S);
+  return ((await ticks()) - before) / DURATION_S;
 }
 
-function isRight({ ":status": status }) {
+function isOk({ ":status": status }) {
   if (status !== 200) throw new Error(`a node has answered with ${status}`);
 }
 
-/** Asks a node for what a page in view asks while nothing happens. */
+/** Sends the requests of an idle, visible page to a node. */
 async function openPage({ endpoints, authority, server_name: name, bearer }, revision) {
   const session = connect(`https://${endpoints[0]}`, { ca: authority, servername: name });
   let bytes = 0;
   const get = (path, accept) =>
-    session.request({ ":path": path, authorization: `Bearer ${bearer}`, accept, "accept-encoding": "gzip" }).on("response", isRight).on("data", (part) => (bytes += part.length));
+    session.request({ ":path": path, authorization: `Bearer ${bearer}`, accept, "accept-encoding": "gzip" }).on("response", isOk).on("data", (part) => (bytes += part.length));
   const events = get(`/v1/events:watch?sinceRevision=${revision}`, "text/event-stream");
   await new Promise((answered, failed) => events.on("response", answered).on("error", failed));
   const clock = setInterval(() => get("/v1/cluster", "application/json"), 5000);
@@ -199,7 +199,7 @@ async function killedNode() {
     const seconds = await withPage(cluster, async (page) => {
       await page.getByRole("heading", { name: "All is well." }).waitFor();
       const began = performance.now();
-      // The first node leads.
+      // The first node is the leader.
       await cluster.kill("n1");
       await page.getByRole("heading", { name: "Node n1 is unreachable" }).waitFor({ timeout: 60_000 });
       return (performance.now() - began) / 1000;
@@ -217,5 +217,5 @@ for (const row of process.argv[2]?.split(",") ?? Object.keys(ROWS)) {
   for (const { what, unit, ours } of taken[row]) process.stdout.write(`${row}  ${what}, ${unit}: ${ours.map((figure) => figure.toFixed(2)).join(" ")}\n`);
 }
 const texts = Object.fromEntries(Object.entries(ROWS).map(([row, [title, , limits]]) => [row, [title, limits]]));
-await write(join(web, "../docs/dashboard-benchmarks.md"), texts, circumstances(browser.version()), taken);
+await write(join(web, "../docs/dashboard-benchmarks.md"), texts, environment(browser.version()), taken);
 await browser.close();

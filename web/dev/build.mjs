@@ -11,19 +11,19 @@ const shared = {
   absWorkingDir: web,
   outdir: out,
   bundle: true,
-  // What few open is a file of its own, and what it shares with the others is one too.
+  // Rarely used pages get their own chunk, and so does the code that they share with the others.
   splitting: true,
   format: "esm",
   target: ["es2022", "chrome109", "firefox115", "safari16.4"],
   charset: "utf8",
   // They are in licences.txt.
   legalComments: "none",
-  // Saves a note at each element, for a tool that nobody runs over it.
+  // Omits the `@__PURE__` annotation on each element, since no tool reads it.
   jsxSideEffects: true,
   logLevel: "warning",
 };
 
-/** The licences of all that the pages are made of, which go where the pages go. */
+/** Returns the licences of all bundled libraries, which are shipped with the pages. */
 async function licences() {
   const { dependencies } = JSON.parse(await readFile(join(web, "package.json"), "utf8"));
   const texts = Object.keys(dependencies).sort().map(async (name) => {
@@ -39,9 +39,9 @@ async function licences() {
 
 await rm(out, { recursive: true, force: true });
 await mkdir(out, { recursive: true });
-// Not minified, so that the difference between two versions can be read.
+// Not minified, so that diffs are readable.
 await build({ ...shared, entryPoints: { app: "src/main.tsx", style: "style/main.css" }, chunkNames: "[name]" });
-// The console is a page of its own. It is mostly the libraries of others, whose differences nobody reads here.
+// The console is a separate page. It is minified, because it is mostly third-party code.
 await build({ ...shared, entryPoints: [{ in: "src/console/main.tsx", out: "console" }, { in: "style/console.css", out: "console" }], chunkNames: "[name]-[hash]", minify: true });
 for (const file of ["index.html", "console.html", "icon.svg"]) await copyFile(join(web, "src", file), join(out, file));
 await writeFile(join(out, "licences.txt"), await licences());

@@ -1,5 +1,5 @@
-// A cluster for work on the pages and for tests. It is spoken to as its CLI does: with an access file, and with the next
-// node when one is gone.
+// A cluster for dashboard development and tests. Like the CLI, requests use an access file, and fail over to the next
+// node when one is unreachable.
 import { spawn } from "node:child_process";
 import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { request } from "node:https";
@@ -23,7 +23,7 @@ export async function start(...options) {
     if (child.exitCode === null) await new Promise((ended) => child.on("exit", ended) && child.kill("SIGINT"));
     await rm(directory, { recursive: true, force: true });
   };
-  // It goes on reading: a program whose output nobody takes would end.
+  // Keep reading: the process would exit if its output were closed.
   await new Promise((ready, failed) => {
     let said = "";
     child.stdout.on("data", (part) => (said += part).includes("Ctrl-C ends it") && ready());
@@ -33,8 +33,8 @@ export async function start(...options) {
   return { file: join(directory, "access.json"), ...(await access(join(directory, "access.json"))), pid: child.pid, end };
 }
 
-/** Sends a request to the first node that answers, and returns its answer with `text()`. */
-export async function ask(to, { path, method = "GET", headers = {}, body, signal }) {
+/** Sends a request to the first node that responds. The response has `text()`. */
+export async function callApi(to, { path, method = "GET", headers = {}, body, signal }) {
   const last = to.endpoints.length - 1;
   for (const [index, endpoint] of to.endpoints.entries()) {
     try {
@@ -58,13 +58,13 @@ function send(to, endpoint, { path, method, headers, body, signal }) {
     signal,
   };
   return new Promise((resolve, reject) => {
-    const sent = request(options, (answer) => {
-      answer.text = async () => {
+    const sent = request(options, (response) => {
+      response.text = async () => {
         const parts = [];
-        for await (const part of answer) parts.push(part);
+        for await (const part of response) parts.push(part);
         return Buffer.concat(parts).toString("utf8");
       };
-      resolve(answer);
+      resolve(response);
     });
     sent.on("error", reject);
     sent.end(body);

@@ -1,7 +1,7 @@
-// Fills a cluster of simulated hosts with what a small company might have, so that pages can be looked at as people see them.
+// Fills a cluster of simulated hosts with the data of a small company, so that pages look realistic.
 // Usage: NOVACRON_ACCESS=FILE node dev/fill.mjs, for a cluster of `novacron dev`
 import { fileURLToPath } from "node:url";
-import { access, ask } from "./cluster.mjs";
+import { access, callApi } from "./cluster.mjs";
 
 const GIB = 1024;
 const PROJECTS = {
@@ -12,7 +12,7 @@ const PROJECTS = {
 const IMAGES = ["debian-13", "ubuntu-24-04", "rocky-10", "windows-2025"];
 const RACKS = ["a", "a", "b", "b", "c", "c"];
 
-/** How many of each VM there are, with what, and in which state they end up. */
+/** The VMs to create: their number, spec and final state. */
 const VMS = [
   { project: "shop", name: "web", count: 6, vcpus: 4, gib: 8, image: "debian-13", labels: { tier: "web", env: "production" }, more: { failover: "rebuild", placement: { apartFrom: { tier: "web" } } } },
   { project: "shop", name: "checkout", count: 4, vcpus: 8, gib: 16, image: "debian-13", labels: { tier: "app", env: "production" } },
@@ -27,12 +27,12 @@ const VMS = [
   { project: "default", name: "try", count: 3, vcpus: 1, gib: 1, image: "debian-13" },
 ];
 
-/** Fills the cluster, and returns when everything is where it should be. */
+/** Fills the cluster, and waits until everything has reached its final state. */
 export async function fill(cluster) {
   const send = async (method, path, body = {}) => {
-    const answer = await ask(cluster, { path, method, headers: { "content-type": "application/json" }, body: method === "GET" ? undefined : JSON.stringify(body) });
-    const text = await answer.text();
-    if (answer.statusCode >= 400) throw new Error(`${method} ${path}: ${text}`);
+    const response = await callApi(cluster, { path, method, headers: { "content-type": "application/json" }, body: method === "GET" ? undefined : JSON.stringify(body) });
+    const text = await response.text();
+    if (response.statusCode >= 400) throw new Error(`${method} ${path}: ${text}`);
     return JSON.parse(text);
   };
   const each = (rows, act) => Promise.all(rows.map(act));
@@ -51,9 +51,9 @@ export async function fill(cluster) {
   await send("POST", "/v1/providers/burst:mapImage", { image: "debian-13", region: "north", called: "debian-13" });
 
   const guests = VMS.flatMap((kind) => Array.from({ length: kind.count }, (_, index) => ({ ...kind, name: kind.count > 1 ? `${kind.name}-${index + 1}` : kind.name })));
-  const made = await each(guests, ({ project, name, vcpus, gib, image, labels, more }) => send("POST", `/v1/projects/${project}/vms`, { name, spec: { vcpus, memoryMib: gib * GIB, image, labels, ...more } }));
+  const created = await each(guests, ({ project, name, vcpus, gib, image, labels, more }) => send("POST", `/v1/projects/${project}/vms`, { name, spec: { vcpus, memoryMib: gib * GIB, image, labels, ...more } }));
   const waits = ["gpu-training", "wiki"];
-  await each(made.filter((_, index) => !waits.includes(guests[index].name)), done);
+  await each(created.filter((_, index) => !waits.includes(guests[index].name)), done);
   for (const verb of ["stop", "pause"]) await each(guests.filter(({ ends }) => ends === verb), async ({ project, name }) => done(await send("POST", `/v1/projects/${project}/vms/${name}:${verb}`)));
 
   const volume = (name, size, vm) => send("POST", "/v1/projects/shop/volumes", { name, sizeMib: size * GIB, pool: "shared" }).then(() => vm && send("POST", `/v1/projects/shop/volumes/${name}:attach`, { vm }).then(done));

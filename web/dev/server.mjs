@@ -1,5 +1,5 @@
-// Serves web/dist as it is now, for work on the pages and for tests. `novacron dashboard` runs behind it and answers
-// everything else, so no build of the program is needed to see a change.
+// Serves the current web/dist, for development and tests. All other requests go to `novacron dashboard`,
+// so a change needs no rebuild of the program.
 // Usage: NOVACRON_ACCESS=FILE node dev/server.mjs [PORT]
 import { spawn } from "node:child_process";
 import { readFile } from "node:fs/promises";
@@ -19,16 +19,16 @@ export async function serve(access, port = 0, more = {}) {
     child.once("exit", (code) => failed(new Error(`${program} dashboard has ended with ${code}`)));
   });
   const behind = printed.host;
-  const server = createServer((asked, answer) => {
-    const sent = request({ ...to(behind, asked), method: asked.method }, (came) => void answerWith(asked, came, answer, more));
-    sent.on("error", () => answer.destroy());
-    answer.on("close", () => sent.destroy());
-    asked.pipe(sent);
+  const server = createServer((incoming, response) => {
+    const sent = request({ ...upstreamOptions(behind, incoming), method: incoming.method }, (upstream) => void forward(incoming, upstream, response, more));
+    sent.on("error", () => response.destroy());
+    response.on("close", () => sent.destroy());
+    incoming.pipe(sent);
   });
-  server.on("upgrade", (asked, browser) => {
-    const sent = request(to(behind, asked));
-    sent.on("upgrade", (came, node, first) => {
-      browser.write(`HTTP/1.1 101 Switching Protocols\r\n${lines(came.rawHeaders)}\r\n`);
+  server.on("upgrade", (incoming, browser) => {
+    const sent = request(upstreamOptions(behind, incoming));
+    sent.on("upgrade", (upstream, node, first) => {
+      browser.write(`HTTP/1.1 101 Switching Protocols\r\n${lines(upstream.rawHeaders)}\r\n`);
       node.unshift(first);
       node.on("error", () => browser.destroy()).pipe(browser).on("error", () => node.destroy()).pipe(node);
     });
@@ -45,27 +45,27 @@ export async function serve(access, port = 0, more = {}) {
 
 const lines = (raw) => raw.reduce((text, part, index) => text + part + (index % 2 ? "\r\n" : ": "), "");
 
-/** The same request to the program, which takes only those of its own address. */
-function to(behind, { url, headers }) {
+/** Rewrites a request for `novacron dashboard`, which accepts only its own host and origin. */
+function upstreamOptions(behind, { url, headers }) {
   const { "accept-encoding": _, "if-none-match": __, ...others } = headers;
   const own = headers.origin === `http://${headers.host}` ? { origin: `http://${behind}` } : {};
   return { host: "127.0.0.1", port: behind.split(":")[1], path: url, headers: { ...others, ...own, host: behind } };
 }
 
-/** A page keeps the head that the program gives it, and gets the content that it has here. */
-async function answerWith(asked, came, answer, more) {
-  const path = normalize(new URL(asked.url, "http://localhost").pathname).slice(1);
-  const isPage = "content-security-policy" in came.headers || (came.statusCode === 404 && extname(path) in TYPES);
+/** Forwards a response. A page keeps its upstream headers, but gets its content from the local files. */
+async function forward(incoming, upstream, response, more) {
+  const path = normalize(new URL(incoming.url, "http://localhost").pathname).slice(1);
+  const isPage = "content-security-policy" in upstream.headers || (upstream.statusCode === 404 && extname(path) in TYPES);
   const names = extname(path) ? [path] : [`${path}.html`, "index.html"];
   const found = isPage ? await first(names, more) : undefined;
   if (!found) {
-    answer.writeHead(came.statusCode, came.headers);
-    return came.pipe(answer);
+    response.writeHead(upstream.statusCode, upstream.headers);
+    return upstream.pipe(response);
   }
-  came.resume();
-  const { "content-length": _, etag: __, ...head } = came.headers;
-  answer.writeHead(200, { ...head, "content-type": `${TYPES[extname(found.name)]}; charset=utf-8` });
-  return answer.end(found.content);
+  upstream.resume();
+  const { "content-length": _, etag: __, ...head } = upstream.headers;
+  response.writeHead(200, { ...head, "content-type": `${TYPES[extname(found.name)]}; charset=utf-8` });
+  return response.end(found.content);
 }
 
 async function first(names, more) {

@@ -1,4 +1,4 @@
-// Takes a picture of each page, light, dark and narrow, to be looked at.
+// Takes screenshots of each page: light, dark and narrow.
 // Usage: node dev/shots.mjs ADDRESS DIRECTORY [PATH…], with the address that dev/server.mjs or `novacron dashboard` prints
 import { mkdir } from "node:fs/promises";
 import { chromium } from "playwright-core";

@@ -3,14 +3,14 @@ import { writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import openapi, { astToString } from "openapi-typescript";
-import { ask, start } from "./cluster.mjs";
+import { callApi, start } from "./cluster.mjs";
 
 const cluster = await start("--nodes", "1", "--hosts", "1");
-const answer = await ask(cluster, { path: "/openapi.json" });
-const text = (await answer.text()).replaceAll("novacron.v1.", "");
+const response = await callApi(cluster, { path: "/openapi.json" });
+const text = (await response.text()).replaceAll("novacron.v1.", "");
 await cluster.end();
 const document = JSON.parse(text);
-// The pages name their paths themselves, so the messages are enough.
+// Only the message types are needed: the pages hard-code their paths.
 const messages = { ...document, paths: {} };
 const ast = await openapi(messages, { rootTypes: true, rootTypesNoSchemaPrefix: true });
 const head = "// The messages of the API. Written by `make web-types`; change the .proto files instead.\n\n";

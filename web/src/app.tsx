@@ -3,44 +3,44 @@ import { useEffect } from "preact/hooks";
 import { useCell } from "./live/cell";
 import { session } from "./api/session";
 import { start } from "./live/cluster";
-import { trust } from "./live/known";
-import { SPOTS, find } from "./nav/pages";
-import { place } from "./nav/route";
+import { freshness } from "./live/freshness";
+import { NAV_ENTRIES, find } from "./nav/pages";
+import { route } from "./nav/route";
 import { PAGES } from "./pages/all";
-import { Door } from "./shell/door";
-import { Foot } from "./shell/foot";
+import { SignInGate } from "./shell/sign-in-gate";
+import { Footer } from "./shell/footer";
 import { Nav } from "./shell/nav";
 import { text } from "./text";
 import { Heading } from "./ui/heading";
 
 export const App = () => (
-  <Door>
-    <Signed />
-  </Door>
+  <SignInGate>
+    <Layout />
+  </SignInGate>
 );
 
-function Signed() {
+function Layout() {
   useEffect(start, []);
   return (
-    <div class={`frame ${["frozen", "silent", "deaf"].includes(useCell(trust)) ? "stale" : ""}`}>
+    <div class={`frame ${["frozen", "silent", "stalled"].includes(useCell(freshness)) ? "stale" : ""}`}>
       <a class="skip" href="#page">
         {text.nav.skip}
       </a>
       <Nav />
       <main id="page" tabIndex={-1}>
-        <Current />
+        <CurrentPage />
       </main>
-      <Foot />
+      <Footer />
     </div>
   );
 }
 
-function Current() {
-  const { path } = useCell(place);
+function CurrentPage() {
+  const { path } = useCell(route);
   const found = find(PAGES, path);
   const project = session.get()?.project;
-  const spot = SPOTS.flat().find(({ path: at, whole }) => whole && (path === at || path.startsWith(`${at}/`)));
-  if (project && spot) return <Heading title={text.pages[spot.id] ?? ""}>{text.nav.scope(project)}</Heading>;
+  const navEntry = NAV_ENTRIES.flat().find(({ path: at, clusterWide }) => clusterWide && (path === at || path.startsWith(`${at}/`)));
+  if (project && navEntry) return <Heading title={text.pages[navEntry.id] ?? ""}>{text.nav.scope(project)}</Heading>;
   if (!found) return <Heading title={text.missing.title}>{text.missing.what(path)}</Heading>;
   const Page = found.page.page;
   // The key resets the page's state when it shows another object.

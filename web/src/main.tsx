@@ -1,6 +1,6 @@
 // The dashboard's entry point.
 import { render } from "preact";
-import { begin } from "./api/session";
+import { initSession } from "./api/session";
 import { App } from "./app";
 import { listenForKeys } from "./nav/keys";
 import { Help, Palette } from "./nav/palette";
@@ -14,4 +14,4 @@ listenForKeys(
 // Remove the placeholder of index.html.
 document.body.replaceChildren();
 render(<App />, document.body);
-void begin();
+void initSession();

@@ -1,8 +1,8 @@
 // All of the dashboard's texts. User-chosen names are only ever inserted as text, never as HTML.
 import { common } from "./text/common";
-import { deeds } from "./text/deeds";
+import { actions } from "./text/actions";
 import { disks } from "./text/disks";
 import { overview } from "./text/overview";
-import { things } from "./text/things";
+import { vmTexts } from "./text/vms";
 
-export const text = { ...common, ...deeds, ...disks, ...overview, ...things };
+export const text = { ...common, ...actions, ...disks, ...overview, ...vmTexts };

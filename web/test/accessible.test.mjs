@@ -1,4 +1,4 @@
-// Each page in light and dark, judged by axe: names, roles, contrast, order of headings.
+// Checks each page with axe, in light and dark mode: names, roles, contrast, order of headings.
 import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { createRequire } from "node:module";
@@ -19,8 +19,8 @@ before(async () => {
 });
 after(() => browser.end());
 
-/** What axe finds, as `rule: element`. */
-async function judge(page) {
+/** Returns axe's violations, as `rule: element`. */
+async function audit(page) {
   await page.settled();
   await page.evaluate(axe);
   const { violations } = await page.evaluate(() => globalThis.axe.run(document));
@@ -32,7 +32,7 @@ for (const colorScheme of ["light", "dark"]) {
     const page = await browser.visit("/", { colorScheme, bypassCSP: true });
     for (const path of PAGES) {
       await page.goto(browser.address + path);
-      assert.deepEqual(await judge(page), [], path);
+      assert.deepEqual(await audit(page), [], path);
     }
   });
 }
@@ -42,11 +42,11 @@ test("axe finds nothing in dialogs", async () => {
   for (const name of ["Stop", "Migrate", "Change", "Delete"]) {
     await page.getByRole("button", { name, exact: true }).click();
     await page.getByRole("dialog").waitFor();
-    assert.deepEqual(await judge(page), [], name);
+    assert.deepEqual(await audit(page), [], name);
     await page.keyboard.press("Escape");
   }
 });
 
-test("axe finds nothing at the door", async () => {
-  assert.deepEqual(await judge(await browser.visit("/", { signedIn: false, bypassCSP: true })), []);
+test("axe finds nothing on the sign-in page", async () => {
+  assert.deepEqual(await audit(await browser.visit("/", { signedIn: false, bypassCSP: true })), []);
 });

@@ -1,11 +1,11 @@
-// Has a cluster do by its API what a test needs beforehand, or what programs do and people do not.
+// Calls the API directly, to set up tests and for actions that the dashboard does not offer.
 import assert from "node:assert/strict";
-import { ask } from "../dev/cluster.mjs";
+import { callApi } from "../dev/cluster.mjs";
 
-/** Sends a request, which must succeed, and returns what the cluster answers. */
+/** Sends a request, which must succeed, and returns the response. */
 export async function call(cluster, method, path, body) {
-  const answer = await ask(cluster, { path, method, headers: { "content-type": "application/json" }, body: body && JSON.stringify(body) });
-  const text = await answer.text();
-  assert.equal(answer.statusCode, 200, `${method} ${path}: ${text}`);
+  const response = await callApi(cluster, { path, method, headers: { "content-type": "application/json" }, body: body && JSON.stringify(body) });
+  const text = await response.text();
+  assert.equal(response.statusCode, 200, `${method} ${path}: ${text}`);
   return JSON.parse(text);
 }

@@ -1,4 +1,4 @@
-// A browser that has signed in at a cluster, and that remembers what went wrong in its scripts.
+// A browser that is signed in to a cluster, and records script errors.
 import assert from "node:assert/strict";
 import { chromium } from "playwright-core";
 import { serve } from "../dev/server.mjs";
@@ -18,19 +18,19 @@ export async function open(cluster) {
     return `#code=${(await call(cluster, "POST", "/v1/session:code", {})).code}`;
   }
 
-  /** Opens a path as somebody who has signed in, unless `signedIn` is false. */
+  /** Opens a path as a signed-in user, unless `signedIn` is false. */
   async function visit(path, { signedIn = true, ...options } = {}) {
     const context = await browser.newContext({ viewport: { width: 1280, height: 800 }, reducedMotion: "reduce", ...options });
     context.setDefaultTimeout(WAIT_MS);
     const page = await context.newPage();
     await watch(page);
     page.on("pageerror", (error) => errors.push(`${page.url()}: ${error.stack}`));
-    // What the policy of the pages forbids is told on the console.
+    // Violations of the Content Security Policy are logged to the console.
     page.on("console", (message) => /Content Security Policy/.test(message.text()) && errors.push(`${page.url()}: ${message.text()}`));
     const asked = new Set();
     page.on("request", (request) => request.url().includes(":watch") || asked.add(request));
     for (const end of ["requestfinished", "requestfailed"]) page.on(end, (request) => asked.delete(request));
-    /** Returns when everything that the page asked for is there and drawn. */
+    /** Waits until the page's requests have finished and it is rendered. */
     page.settled = async () => {
       await page.waitForSelector("main h1");
       while (asked.size) await page.waitForEvent("requestfinished");

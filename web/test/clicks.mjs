@@ -1,22 +1,22 @@
-// Notes which buttons were clicked and which forms were sent in any browser of a run, in the file that CLICKS names.
-// Usage: node test/clicks.mjs FILE names those that were not, and fails if there are some.
+// Records which click and submit handlers ran in any browser of a test run, in the file that CLICKS names.
+// Usage: `node test/clicks.mjs FILE` lists the handlers that never ran, and fails if there are any.
 import { appendFile, readFile, readdir } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 
 const built = join(dirname(dirname(fileURLToPath(import.meta.url))), "dist");
 
-/** What stands before a function that a click calls, or that sends a form. Consoles have no such space: their page is minified. */
+/** Matches the code before a click or submit handler. It does not match in the console's bundle, which is minified. */
 const HANDLER = /\b(?:onClick:|run:|run =) (?=async\b|\()/g;
 
-/** These leave the page, and what has run in it is forgotten. */
+/** Handlers that leave the page, which discards its coverage. */
 const LEAVES = /^\(\) => (?:location\.reload|void leave)\(/;
 
-/** Where such functions begin in a script. */
+/** Returns the offsets of the handlers in a script. */
 const handlers = (source) =>
   [...source.matchAll(HANDLER)].map(({ 0: before, index }) => index + before.length).filter((at) => !LEAVES.test(source.slice(at, at + 40)));
 
-/** Counts from now on what runs in a page, and notes it before the page is left or closed. */
+/** Starts coverage for a page, and records it before the page is left or closed. */
 export async function watch(page) {
   if (!process.env.CLICKS) return;
   const begin = () => page.coverage.startJSCoverage({ resetOnNavigation: false });

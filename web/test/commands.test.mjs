@@ -7,7 +7,7 @@ import { program, start } from "../dev/cluster.mjs";
 import { fill } from "../dev/fill.mjs";
 import { open } from "./browser.mjs";
 
-/** Pages with a table and its command; those marked with `none` ask for what no command finds. */
+/** Pages with a table and its CLI command. Those marked with `none` have a filter that no command can express. */
 const PAGES = [
   "/vms",
   "/vms?q=project:shop",
@@ -45,10 +45,10 @@ before(async () => {
 });
 after(() => browser.end());
 
-/** Opens a page that is high enough for all rows. */
+/** Opens a page that is tall enough for all rows. */
 const visit = (path) => browser.visit(path.replaceAll(" ", "+"), { viewport: { width: 1600, height: 4000 } });
 
-/** Runs a command as a shell reads it. */
+/** Runs a command line through a shell. */
 async function run(line) {
   const script = `novacron() { ${program} "$@"; }; ${line} -o json`;
   const { stdout } = await promisify(execFile)("bash", ["-c", script], { env: { ...process.env, NOVACRON_ACCESS: cluster.file } });

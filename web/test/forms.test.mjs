@@ -1,4 +1,4 @@
-// Each form of the pages is filled in and sent, and what it made is there.
+// Fills in and submits every form, and checks the result.
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import { start } from "../dev/cluster.mjs";
@@ -8,9 +8,9 @@ import { open } from "./browser.mjs";
 const IN_DEFAULT = "--project default";
 
 /**
- * Where a form is, the button that opens it, in the row of what if there are several, what is typed or chosen in it, and what
- * the page shows afterwards. Without that, the row is gone. What is done at once has no form. The command of the form `says` for
- * which project it is, where it would be about the whole cluster without.
+ * Each entry has the form's page, the button that opens it, its table row if there are several, the input, and the text
+ * expected afterwards (without one, the row must be gone). Immediate actions have no form. `says` is the project option
+ * that the form's command must have, if the command would otherwise apply to the whole cluster.
  */
 const FORMS = [
   { path: "/projects", opens: "New project", fields: { Name: "red" }, sends: "New project", shows: "red" },
@@ -82,7 +82,7 @@ let browser;
 before(async () => {
   cluster = await start("--nodes", "1", "--hosts", "3", "--seed-vms", "5");
   browser = await open(cluster);
-  // Locks are taken by programs.
+  // Only the API can acquire locks.
   await call(cluster, "POST", "/v1/projects/default/locks/nightly:acquire", { owner: "backup-1", ttlMs: "3600000" });
 });
 after(() => browser.end());
@@ -108,7 +108,7 @@ for (const { path, row, opens, fields, says = "novacron", sends, shows } of FORM
       await dialog.locator("code", { hasText: says }).waitFor();
       const send = dialog.getByRole("button", { name: sends, exact: true });
       await send.click();
-      // The form stays until it is accepted.
+      // The form stays open until the request is accepted.
       await send.waitFor({ state: "detached" });
     }
     await (shows ? page.getByText(shows).first().waitFor() : place.waitFor({ state: "detached" }));
@@ -126,7 +126,7 @@ test("a disk is uploaded in pieces and becomes an image", async () => {
   await dialog.getByLabel("Name").fill("own");
   // The file picker is dismissed first, which leaves the form as it is.
   await dialog.getByLabel("Disk").dispatchEvent("cancel");
-  // A boot sector, and more than fits into two pieces.
+  // A boot sector, and a size that needs more than two chunks.
   const disk = Buffer.alloc(600 * 1024);
   disk.writeUInt16LE(0xaa55, 510);
   await dialog.getByLabel("Disk").setInputFiles({ name: "own.img", mimeType: "application/octet-stream", buffer: disk });
@@ -165,7 +165,7 @@ test("a setting is changed, marked, and restored", async () => {
 
 test("disks that were left on a host are deleted, and gone from the page", async () => {
   const page = await browser.visit("/");
-  // Simulated hosts are left with none.
+  // Simulated hosts have no orphaned disks.
   let orphans = [{ orphan: "old", name: "db-1", sizeBytes: "1048576", reason: "not placed here" }];
   await page.route("**/v1/hosts/host-0001/orphans", (route) => route.fulfill({ json: { orphans } }));
   await page.route("**/v1/hosts/host-0001/orphans/old", (route) => {

@@ -1,52 +1,52 @@
-// The far ends of a console and a screen: simulated guests have neither.
+// Mock console and VNC servers, because simulated guests have neither.
 
-/** Has the page's websockets lead to `guest(socket)`, as if hosts had screens, and counts the tickets that it asks for. */
-export async function lead(page, guest) {
-  const asked = { tickets: 0 };
+/** Routes the page's websockets to `guest(socket)`, gives hosts the console and screen capabilities, and counts ticket requests. */
+export async function mockRelay(page, guest) {
+  const counts = { tickets: 0 };
   await page.route("**/v1/hosts?*", async (route) => {
     const response = await route.fetch();
     const { hosts, ...rest } = await response.json();
     await route.fulfill({ response, json: { ...rest, hosts: hosts.map((host) => ({ ...host, capabilities: [...host.capabilities, "console", "screen"] })) } });
   });
   await page.route("**/vms/*:ticket", (route) => {
-    asked.tickets++;
+    counts.tickets++;
     return route.fulfill({ json: { ticket: "one", address: "n1" } });
   });
   await page.routeWebSocket("**/v1/relay?*", guest);
-  // noVNC looks for what a socket can do in its own class, and Playwright's inherits all of it.
+  // noVNC checks only the socket's own prototype for its methods, but Playwright's mock inherits them.
   await page.addInitScript(() => {
     const { constructor, ...inherited } = Object.getOwnPropertyDescriptors(Object.getPrototypeOf(WebSocket.prototype));
     Object.defineProperties(WebSocket.prototype, inherited);
   });
-  return asked;
+  return counts;
 }
 
-/** Says as the node does that the guest has been reached. */
-export const reach = (socket) => socket.send(Buffer.alloc(0));
+/** Sends the empty message with which a node reports that it has reached the guest. */
+export const reportReached = (socket) => socket.send(Buffer.alloc(0));
 
 const WIDTH = 64;
 const HEIGHT = 48;
-/** How long each message of a VNC client is, by its first byte. */
-const LENGTHS = { 0: () => 20, 2: (said) => 4 + 4 * said.readUInt16BE(2), 3: () => 10, 4: () => 8, 5: () => 6, 6: (said) => 8 + Math.abs(said.readInt32BE(4)) };
+/** The length of each VNC client message, by its first byte. */
+const LENGTHS = { 0: () => 20, 2: (data) => 4 + 4 * data.readUInt16BE(2), 3: () => 10, 4: () => 8, 5: () => 6, 6: (data) => 8 + Math.abs(data.readInt32BE(4)) };
 
-/** Speaks VNC (RFB 3.8): shows a grey screen, and notes the keys that go down. */
+/** A VNC server (RFB 3.8) that shows a grey screen and records key presses. */
 export function screen(socket, keys) {
   const begin = [
     [12, () => Buffer.from([1, 1])],
     [1, () => Buffer.alloc(4)],
     [1, welcome],
   ];
-  let said = Buffer.alloc(0);
-  reach(socket);
+  let data = Buffer.alloc(0);
+  reportReached(socket);
   socket.send(Buffer.from("RFB 003.008\n"));
   socket.onMessage((message) => {
-    said = Buffer.concat([said, message]);
-    while (said.length) {
-      const [length, answer] = begin[0] ?? [LENGTHS[said[0]](said), undefined];
-      if (said.length < length) return;
-      const one = said.subarray(0, length);
-      said = said.subarray(length);
-      if (answer) socket.send(begin.shift()[1]());
+    data = Buffer.concat([data, message]);
+    while (data.length) {
+      const [length, response] = begin[0] ?? [LENGTHS[data[0]](data), undefined];
+      if (data.length < length) return;
+      const one = data.subarray(0, length);
+      data = data.subarray(length);
+      if (response) socket.send(begin.shift()[1]());
       else if (one[0] === 3 && !one[1]) socket.send(picture());
       else if (one[0] === 4 && one[1]) keys.push(one.readUInt32BE(4));
     }

@@ -1,10 +1,10 @@
-// People type at a guest's console and see its screen, within the VM's page.
+// A guest's console and screen in the VM's page.
 import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { after, before, test } from "node:test";
 import { start } from "../dev/cluster.mjs";
 import { open } from "./browser.mjs";
-import { lead, reach, screen } from "./guests.mjs";
+import { mockRelay, reportReached, screen } from "./guests.mjs";
 
 let cluster;
 let browser;
@@ -15,10 +15,10 @@ before(async () => {
 });
 after(() => browser.end());
 
-/** Opens a part of a VM's page whose guest is this one. */
+/** Opens a tab of a VM's page, connected to a mock guest. */
 async function visit(part, guest) {
   const page = await browser.visit("/", { permissions: ["clipboard-read", "clipboard-write"] });
-  const asked = await lead(page, guest);
+  const asked = await mockRelay(page, guest);
   await page.goto(`${browser.address}/vms/default/seed-00001/${part}`);
   return { page, asked, frame: page.frameLocator("iframe.guest") };
 }
@@ -30,14 +30,14 @@ test("a console is typed at, copied from and left, and follows the guest to anot
   let typed = "";
   const { page, asked, frame } = await visit("console", (socket) => {
     sockets.push(socket);
-    reach(socket);
+    reportReached(socket);
     socket.onMessage((message) => {
       typed += message;
       socket.send(Buffer.from(`[${String(message).replace("\x03", "^C")}]`));
     });
   });
   await frame.getByText("Connected").waitFor();
-  // What was written before is there.
+  // Earlier output is shown.
   await frame.getByText(/GUEST-UP/).first().waitFor();
   await frame.locator(".shown").click();
   await page.keyboard.type("id");
@@ -65,7 +65,7 @@ test("a console is typed at, copied from and left, and follows the guest to anot
 test("a console takes the keys as soon as it is connected, and shows its last line", async () => {
   let typed = "";
   const { page, frame } = await visit("console", (socket) => {
-    reach(socket);
+    reportReached(socket);
     socket.onMessage((message) => (typed += message));
   });
   await frame.getByText("Connected").waitFor();
@@ -84,7 +84,7 @@ test("a console takes the keys as soon as it is connected, and shows its last li
   assert.deepEqual(lines.filter((line) => /^[\s\u00a0]+\S/.test(line)), []);
 });
 
-test("whoever comes second reads, and is told why", async () => {
+test("a second console is read-only, and shows why", async () => {
   const { frame } = await visit("console", (socket) => socket.close({ code: 1011, reason: "somebody else is attached to the console" }));
   await frame.getByText("somebody else is attached to the console. You see what the guest writes.").waitFor();
   await frame.getByRole("button", { name: "Connect" }).waitFor();

@@ -1,4 +1,4 @@
-// What people do with the pages, from the first visit on, against a cluster with simulated hosts.
+// User journeys from the first visit on, against a cluster with simulated hosts.
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import { start } from "../dev/cluster.mjs";
@@ -16,7 +16,7 @@ after(() => browser.end());
 
 const rows = (page) => page.locator("table[aria-label=VMs] tbody tr[aria-rowindex]");
 
-test("sign-in refuses a wrong credential, and leads to the address that one wanted", async () => {
+test("sign-in refuses a wrong credential, and then opens the requested page", async () => {
   const page = await browser.visit("/vms?q=seed-00007", { signedIn: false });
   await page.getByLabel("Credential").fill("nct.wrong");
   await page.getByRole("button", { name: "Sign in" }).click();
@@ -27,7 +27,7 @@ test("sign-in refuses a wrong credential, and leads to the address that one want
   assert.equal(await rows(page).count(), 1);
 });
 
-test("a link signs in once, and whoever signs out is out", async () => {
+test("a link signs in once, and signing out ends the session", async () => {
   const link = browser.address + (await browser.code());
   const page = await browser.visit("/", { signedIn: false });
   for (const works of [true, false]) {
@@ -40,14 +40,14 @@ test("a link signs in once, and whoever signs out is out", async () => {
   await page.getByText("This link was used already").waitFor();
 });
 
-test("a session that ends takes nothing that was typed", async () => {
+test("form input survives an expired session", async () => {
   const page = await browser.visit("/vms/new");
   await page.getByLabel("Name").fill("kept");
   await page.context().clearCookies();
-  // The next thing that the page asks the cluster tells it.
+  // The page notices at its next request.
   const dialog = page.getByRole("dialog", { name: "Your session has ended" });
   await dialog.waitFor();
-  // It has to be answered, however often somebody presses Esc.
+  // Esc does not dismiss the dialog, however often it is pressed.
   for (let press = 0; press < 3; press++) await page.keyboard.press("Escape");
   await dialog.getByLabel("Credential").fill(cluster.bearer);
   await dialog.getByRole("button", { name: "Sign in" }).click();
@@ -56,7 +56,7 @@ test("a session that ends takes nothing that was typed", async () => {
   await page.getByRole("heading", { name: "kept", level: 1 }).waitFor();
 });
 
-test("a form comes back with what was typed after a reload, with nothing after Cancel, and to nobody who signs in next", async () => {
+test("a draft survives a reload, but not Cancel or a new sign-in", async () => {
   const path = "/v1/projects/default/vms/seed-00010";
   const { spec, etag } = await call(cluster, "GET", path);
   const page = await browser.visit("/vms/default/seed-00010");
@@ -65,7 +65,7 @@ test("a form comes back with what was typed after a reload, with nothing after C
   const open = () => page.getByRole("button", { name: "Change", exact: true }).click();
   await open();
   await cpus.fill("7");
-  // Somebody else changes the VM meanwhile.
+  // Another client changes the VM meanwhile.
   await call(cluster, "PATCH", path, { spec: { ...spec, memoryMib: 3072 }, etag });
   await page.reload();
   await open();
@@ -107,7 +107,7 @@ test("how full a host is follows from its VMs without a reload", async () => {
   await count(vms + 1).waitFor();
 });
 
-test("a node that hangs does not count as one that answers", async () => {
+test("a node that hangs counts as unreachable", async () => {
   const page = await browser.visit("/");
   await page.route("**/v1/events:watch?*", () => undefined);
   await page.clock.install();
@@ -119,7 +119,7 @@ test("a node that hangs does not count as one that answers", async () => {
   await lost.waitFor({ timeout: 1000 });
 });
 
-test("a wrong field is named where it is, and corrected the VM is created and runs", async () => {
+test("an invalid field is marked, and once it is corrected the VM is created and runs", async () => {
   const page = await browser.visit("/vms/new");
   await page.getByLabel("Name").fill("web-1");
   await page.getByLabel("CPUs").fill("9999");
@@ -135,7 +135,7 @@ test("a wrong field is named where it is, and corrected the VM is created and ru
   assert.equal((await call(cluster, "GET", "/v1/projects/default/vms/web-1")).spec.vcpus, 2);
 });
 
-test("filter and order stand in the address and outlive a reload", async () => {
+test("filter and order are in the URL and survive a reload", async () => {
   const page = await browser.visit("/vms");
   await page.getByRole("button", { name: "Name" }).click();
   await page.getByLabel("Filter VMs").fill("state:running seed-0001");
@@ -157,7 +157,7 @@ test("many VMs are stopped with one question, and the table follows", async () =
   await page.getByRole("button", { name: "stopped 5" }).waitFor();
 });
 
-test("deleting says what goes with it and wants the name", async () => {
+test("deleting shows what is lost and requires the name", async () => {
   const page = await browser.visit("/vms/default/seed-00059");
   await page.getByRole("button", { name: "Delete" }).click();
   const dialog = page.getByRole("dialog", { name: "Delete seed-00059?" });
@@ -210,7 +210,7 @@ test("the mouse alone leads everywhere too, on a phone as well", async () => {
   await page.getByRole("heading", { name: "Hosts", level: 1 }).waitFor();
 });
 
-test("a page that cannot be loaded offers to begin anew", async () => {
+test("a page that cannot be loaded offers a reload", async () => {
   const page = await browser.visit("/");
   await page.route("**/more.js", (route) => route.abort());
   await page.goto(`${browser.address}/images`);
@@ -220,7 +220,7 @@ test("a page that cannot be loaded offers to begin anew", async () => {
   await page.getByRole("heading", { name: "Images", level: 1 }).waitFor();
 });
 
-test("a drain shows where each VM goes, and restore takes it back", async () => {
+test("a drain shows where each VM goes, and restore undoes it", async () => {
   const page = await browser.visit("/hosts/host-0003");
   await page.getByRole("button", { name: "Drain" }).click();
   const dialog = page.getByRole("dialog", { name: "Drain host-0003?" });
@@ -231,7 +231,7 @@ test("a drain shows where each VM goes, and restore takes it back", async () => 
   await page.locator(".about").getByText("ready").waitFor();
 });
 
-test("names stay text", async () => {
+test("names are not interpreted as HTML", async () => {
   const until = new Date(Date.now() + 3_600_000).toISOString();
   await call(cluster, "PUT", "/v1/silences/quiet", { what: { rule: "host-lost", reason: "<img src=x onerror=alert(1)>", until } });
   const page = await browser.visit("/alerts");

@@ -1,4 +1,4 @@
-// A node is killed under an open page: the page goes on at another, and says what happened and what it means.
+// Kills a node while a page is open. The page continues with another node, and explains the failure.
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import { call } from "./api.mjs";
@@ -14,14 +14,14 @@ before(async () => {
 });
 after(() => browser.end());
 
-test("a killed node is one thing to look at, and its VMs are unknown without a reload", async () => {
+test("a killed node is one problem, and its VMs are unknown without a reload", async () => {
   await call(cluster, "POST", "/v1/images", { name: "tiny" });
   for (const name of ["a", "b", "c"]) await call(cluster, "POST", "/v1/projects/default/vms", { name, spec: { vcpus: 1, memoryMib: 64, image: "tiny" } });
   const page = await browser.visit("/");
   await page.getByRole("heading", { name: "All is well.", level: 1 }).waitFor();
   await page.getByRole("link", { name: /3 running/ }).waitFor();
 
-  // The first node also leads.
+  // The first node is also the leader.
   await cluster.kill("n1");
   await page.getByRole("heading", { name: "Node n1 is unreachable" }).waitFor({ timeout: 60_000 });
   await page.getByText("Its host is lost; the state of 1 VM is unknown.").waitFor({ timeout: 60_000 });

@@ -1,4 +1,4 @@
-// One, two and all of three nodes are killed under open pages. No page claims what nobody knows.
+// Kills one, two and all three nodes while pages are open. No page may present outdated data as current.
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import { call } from "./api.mjs";
@@ -6,7 +6,7 @@ import { open } from "./browser.mjs";
 import { startNodes } from "./nodes.mjs";
 
 const PAGES = { overview: "/", vms: "/vms", vm: "/vms/default/a", hosts: "/hosts", volumes: "/volumes" };
-/** Time until a loss must be on the pages, ms. */
+/** The longest time until pages show a lost node, ms. */
 const NOTICED_MS = 10_000;
 
 let cluster;
@@ -25,8 +25,8 @@ before(async () => {
 });
 after(() => browser.end());
 
-/** What each page says. A picture of it is kept where PICTURES names a folder. */
-async function look(state) {
+/** Checks that no page reports a healthy cluster. Saves screenshots if PICTURES names a folder. */
+async function checkPages(state) {
   for (const [name, page] of Object.entries(pages)) {
     if (process.env.PICTURES) await page.screenshot({ path: `${process.env.PICTURES}/${state}-${name}.png` });
     assert.ok(!(await page.innerText("body")).includes("All is well."), `${name} with ${state}`);
@@ -37,7 +37,7 @@ test("one lost node is named, and everything can still be changed", async () => 
   await heading("All is well.").waitFor();
   await cluster.kill("n1");
   await pages.overview.getByRole("heading", { name: "Node n1 is unreachable" }).waitFor({ timeout: 2 * NOTICED_MS });
-  await look("one");
+  await checkPages("one");
   assert.equal(await pages.vm.getByRole("button", { name: "Stop" }).isEnabled(), true);
 });
 
@@ -53,7 +53,7 @@ test("without a majority every page says within 10 s that nothing can be changed
   for (const name of ["vms", "vm", "hosts", "volumes"]) await pages[name].getByText("Nothing can be changed: n1 and n2 are unreachable. Guests keep running.").waitFor(deadline);
   assert.equal(await pages.vm.getByRole("button", { name: "Stop" }).isDisabled(), true);
   assert.equal(await pages.volumes.getByRole("button", { name: "Delete" }).isDisabled(), true);
-  await look("two");
+  await checkPages("two");
 });
 
 test("a reload without a majority shows what the last node knows, and how old that is", async () => {
@@ -64,14 +64,14 @@ test("a reload without a majority shows what the last node knows, and how old th
   await pages.vm.locator(".about").getByText("running").waitFor();
   await pages.volumes.getByRole("row", { name: "data" }).waitFor();
   for (const claim of ["Create the first VM", "Nothing has happened yet.", "0 VMs"]) assert.equal(await pages.overview.getByText(claim).count(), 0, claim);
-  await look("reloaded");
+  await checkPages("reloaded");
 });
 
 test("when a majority is back, everything continues without a reload", async () => {
   cluster.begin("n1");
   await pages.vm.getByRole("button", { name: "Stop" }).and(pages.vm.locator(":enabled")).waitFor({ timeout: 60_000 });
   await heading(/attention/).waitFor();
-  await look("back");
+  await checkPages("back");
 });
 
 test("when no node answers, the pages say since when nothing is known", async () => {
@@ -79,5 +79,5 @@ test("when no node answers, the pages say since when nothing is known", async ()
   await cluster.kill("n3");
   await heading("Not known.").waitFor({ timeout: 3 * NOTICED_MS });
   await pages.vms.getByText(/As of .* ago/).first().waitFor();
-  await look("none");
+  await checkPages("none");
 });

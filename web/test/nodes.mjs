@@ -1,15 +1,15 @@
-// A cluster of processes with a simulated host each, of which any can be killed.
+// A cluster of processes that can be killed one by one. Each node has a simulated host.
 import { execFile, spawn } from "node:child_process";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { access, ask, program } from "../dev/cluster.mjs";
+import { access, callApi, program } from "../dev/cluster.mjs";
 
 const run = promisify(execFile);
 
-/** Ports that nobody uses now, all different. */
+/** Returns distinct unused ports. */
 async function freePorts(count) {
   const servers = await Promise.all(Array.from({ length: count }, () => new Promise((open) => {
     const server = createServer().listen(0, "127.0.0.1", () => open(server));
@@ -37,7 +37,7 @@ memory_mib = 65536
 disk_mib = 1000000
 `;
 
-/** Starts a node for each name. The first one founds the cluster, as `novacron init` does with these options. */
+/** Starts a node for each name. The first one creates the cluster, with these options for `novacron init`. */
 export async function startNodes(names, ...options) {
   const [first, ...others] = names;
   const directory = await mkdtemp(join(tmpdir(), "novacron-nodes-"));
@@ -67,10 +67,10 @@ export async function startNodes(names, ...options) {
   return { ...cluster, file, kill, begin, end };
 }
 
-/** Asks for the state of the cluster until it is as wanted. */
+/** Polls the cluster's status until `test` passes. */
 async function until(cluster, test) {
   for (let attempt = 0; attempt < 200; attempt++) {
-    const state = await ask(cluster, { path: "/v1/cluster" }).then(async (answer) => JSON.parse(await answer.text()), () => ({}));
+    const state = await callApi(cluster, { path: "/v1/cluster" }).then(async (response) => JSON.parse(await response.text()), () => ({}));
     if (state.nodes && test(state)) return;
     await new Promise((wake) => setTimeout(wake, 300));
   }

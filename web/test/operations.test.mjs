@@ -1,10 +1,10 @@
-// People decide what becomes of operations that do not get on by themselves.
+// Retrying, resuming, cancelling and abandoning operations that make no progress.
 import { after, before, test } from "node:test";
 import { start } from "../dev/cluster.mjs";
 import { call } from "./api.mjs";
 import { open } from "./browser.mjs";
 
-/** A state, what is clicked in it, what the dialog is answered with if one asks, and the state that follows. */
+/** Each entry has a state, the button to click, the dialog's button if there is one, and the resulting state. */
 const DECISIONS = [
   { from: "stuck", click: "Retry", to: "queued" },
   { from: "stuck", click: "Resume step", to: "queued" },
@@ -23,8 +23,8 @@ before(async () => {
 });
 after(() => browser.end());
 
-/** Asks for a VM that no host can take. After a second its operation is stuck, if that is wanted. */
-async function ask(name, isStuck) {
+/** Creates an unplaceable VM. With `isStuck`, its operation is stuck after a second. */
+async function startOperation(name, isStuck) {
   const spec = { vcpus: 1, memoryMib: 64, image: "tiny", placement: { hostLabels: { rack: "none" } } };
   if (isStuck) await call(cluster, "PUT", DEADLINE, { value: "1000" });
   const { operation } = await call(cluster, "POST", "/v1/projects/default/vms", { name, spec });
@@ -34,21 +34,21 @@ async function ask(name, isStuck) {
 
 for (const [index, { from, click, sends, to }] of DECISIONS.entries()) {
   test(`${from}: ${click}`, async () => {
-    const page = await browser.visit(`/operations/${await ask(`vm-${index}`, from === "stuck")}`);
+    const page = await browser.visit(`/operations/${await startOperation(`vm-${index}`, from === "stuck")}`);
     const state = page.locator(".about");
     await state.getByText(from).waitFor();
     await page.getByRole("button", { name: click, exact: true }).click();
-    // Rows move while one looks at them, so that the question names what it is about.
+    // Rows may move, so the dialog must name its operation.
     if (sends) await page.getByRole("dialog", { name: `${click} “Create vm-${index}”?` }).getByRole("button", { name: sends, exact: true }).click();
     await state.getByText(to).waitFor();
   });
 }
 
 test("the overview offers to retry all that are stuck for the same reason", async () => {
-  const operation = await ask("last", true);
+  const operation = await startOperation("last", true);
   const page = await browser.visit("/");
   await page.getByRole("button", { name: "Retry" }).first().click();
-  await page.getByRole("status").filter({ hasText: "It goes on." }).waitFor();
+  await page.getByRole("status").filter({ hasText: "The operation continues." }).waitFor();
   await page.goto(`${browser.address}/operations/${operation}`);
   await page.locator(".about").getByText("queued").waitFor();
 });

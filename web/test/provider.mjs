@@ -1,13 +1,13 @@
-// An identity provider on this machine: oidc-provider, which is certified for OpenID Connect. Everybody may sign in there, under
-// any name, and is in the group `team`.
+// A local identity provider: oidc-provider, which is certified for OpenID Connect. It accepts any user name, and puts every
+// user in the group `team`.
 import { createServer } from "node:http";
 import Provider from "oidc-provider";
 
 export const CLIENT = { id: "novacron", secret: "a-secret-of-this-test-alone" };
 
-/** Starts it for pages at `address`. */
+/** Starts the provider for a dashboard at `address`. */
 export async function startProvider(address, alg) {
-  const server = createServer((asked, answer) => provider.callback()(asked, answer));
+  const server = createServer((asked, response) => provider.callback()(asked, response));
   await new Promise((ready) => server.listen(0, "127.0.0.1", ready));
   const url = `http://127.0.0.1:${server.address().port}`;
   const provider = new Provider(url, {
@@ -16,7 +16,7 @@ export async function startProvider(address, alg) {
         client_id: CLIENT.id,
         client_secret: CLIENT.secret,
         redirect_uris: [`${address}/signed-in`],
-        // A web application whose pages come without TLS, as this test's do, must say that it is on this machine.
+        // A client without TLS, as in this test, must be registered as a local application.
         application_type: "native",
         grant_types: ["authorization_code", "urn:ietf:params:oauth:grant-type:device_code"],
         id_token_signed_response_alg: alg,

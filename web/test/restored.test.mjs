@@ -1,4 +1,4 @@
-// A cluster is restored from a backup, and people give back what only they can: its secrets, and the word that the old one is gone.
+// After a restore from a backup, an admin unlocks the secrets and confirms that the old cluster is gone.
 import { execFile } from "node:child_process";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -40,7 +40,7 @@ test("secrets are unlocked with the recovery key, and with no other", async () =
   await page.getByText("ready", { exact: true }).waitFor();
 });
 
-test("an account is used again once somebody says that no other cluster does", async () => {
+test("an account is used again once an admin confirms that no other cluster does", async () => {
   const page = await browser.visit("/providers/burst");
   await page.locator(".about").getByText("on hold").waitFor();
   await page.getByRole("button", { name: "Release the hold" }).click();

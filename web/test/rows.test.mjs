@@ -1,4 +1,4 @@
-// Tables change while they are used. Whatever a user does concerns the row that the user saw.
+// Tables change while they are used. Every action must apply to the row that the user saw.
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import { start } from "../dev/cluster.mjs";
@@ -18,7 +18,7 @@ before(async () => {
 });
 after(() => browser.end());
 
-/** Opens the VMs of a group, and can insert one before them. The user has noticed it, unless `unseen`. */
+/** Lists a group's VMs, and can insert one above them. With `unseen`, the user has no time to notice it. */
 async function visit(group, { unseen } = {}) {
   const page = await browser.visit(`/vms?q=${group}-`);
   await page.locator("main").getByRole("link", { name: `${group}-13` }).waitFor();
@@ -60,7 +60,7 @@ test("a click does nothing when another row has come under the mouse", async () 
   await insert("00");
   await page.mouse.up();
   assert.equal(await page.locator("tr.chosen").count(), 0);
-  // The press begins after the row has come, and sooner than anybody can notice it.
+  // The press begins after the row has appeared, but faster than a user could react.
   const pressed = page.evaluate(
     () =>
       new Promise((done) => {

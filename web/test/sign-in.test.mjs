@@ -1,4 +1,4 @@
-// People sign in at an identity provider that others have written: in the dashboard, and on the command line.
+// Sign-in through a third-party identity provider, in the dashboard and with the CLI.
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { mkdtemp, rm } from "node:fs/promises";
@@ -37,14 +37,14 @@ after(async () => {
   await rm(directory, { recursive: true, force: true });
 });
 
-/** Opens a page as a stranger. The provider's own pages ask for fonts of others: nothing leaves this machine. */
+/** Opens a page without a session. Blocks the external fonts of the provider's pages, so that no request leaves this machine. */
 async function visit(path) {
   const page = await browser.visit(path, { signedIn: false });
   await page.context().route(({ hostname }) => hostname !== "127.0.0.1", (route) => route.abort());
   return page;
 }
 
-/** Signs in at the provider, and lets the client have what it asks for. */
+/** Signs in at the provider, and grants the client's scopes. */
 async function confirm(page, name) {
   await page.locator("[name=login]").fill(name);
   await page.locator("[name=password]").fill("any");
@@ -57,7 +57,7 @@ for (const alg of ALGORITHMS) {
     const page = await visit("/hosts");
     await page.getByRole("button", { name: `Sign in with ${alg.toLowerCase()}` }).click();
     await confirm(page, "ann");
-    // It goes on with the page that was asked for.
+    // The browser returns to the requested page.
     await page.getByRole("link", { name: "host-0001" }).first().waitFor();
     assert.equal(new URL(page.url()).pathname, "/hosts");
     const own = await page.evaluate(async () => (await fetch("/v1/session", { headers: { "x-novacron-ui": "1" } })).json());
@@ -66,7 +66,7 @@ for (const alg of ALGORITHMS) {
   });
 }
 
-test("who refuses at the provider is not signed in, and is told so", async () => {
+test("a user who declines at the provider is not signed in, and sees why", async () => {
   const page = await visit("/");
   await page.getByRole("button", { name: "Sign in with rs256" }).click();
   await page.getByRole("link", { name: /Cancel/ }).click();

@@ -1,4 +1,4 @@
-// A VM's page says what is so now, and changes what the user means.
+// A VM's page shows its current state, and changes only what the user edited.
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import { start } from "../dev/cluster.mjs";
@@ -103,9 +103,9 @@ test("the overview shows no numbers before they have arrived", async () => {
 test("what a VM's host does not support is not offered", async () => {
   const page = await browser.visit("/");
   await page.route("**/v1/hosts?*", async (route) => {
-    const answer = await route.fetch();
-    const body = await answer.json();
-    await route.fulfill({ response: answer, json: { ...body, hosts: body.hosts.map((host) => ({ ...host, capabilities: ["console"] })) } });
+    const response = await route.fetch();
+    const body = await response.json();
+    await route.fulfill({ response, json: { ...body, hosts: body.hosts.map((host) => ({ ...host, capabilities: ["console"] })) } });
   });
   await page.goto(`${browser.address}/vms/default/seed-00004`);
   await page.getByRole("button", { name: "Reboot" }).waitFor();
@@ -114,7 +114,7 @@ test("what a VM's host does not support is not offered", async () => {
   assert.equal(await page.getByRole("link", { name: "Screen" }).count(), 0);
 });
 
-test("the filter finds what the table shows, in any letter case, and takes a not", async () => {
+test("the filter finds what the table shows, in any letter case, and supports negation", async () => {
   await call(cluster, "POST", "/v1/projects", { name: "intranet" });
   await call(cluster, "POST", "/v1/images", { name: "windows-2025" });
   const spec = { vcpus: 1, memoryMib: 64, image: "windows-2025", labels: { Tier: "Web" } };

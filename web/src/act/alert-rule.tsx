@@ -1,11 +1,11 @@
 // Actions to set and delete alert rules, and to end silences.
 import { change } from "../api/call";
 import type { AlertRule, Silence } from "../api/schema";
-import { to } from "../nav/route";
+import { urlPath } from "../nav/route";
 import { fromLines, toLines } from "../pages/create/pairs";
-import { say } from "../shell/notice";
+import { showNotice } from "../shell/notice";
 import { text } from "../text";
-import { Act } from "../ui/act";
+import { ActionDialog } from "../ui/action-dialog";
 import { novacron } from "../ui/command";
 import { openDialog } from "../ui/dialog";
 import type { FieldSpec } from "../ui/field";
@@ -29,7 +29,7 @@ const fields = (rule: AlertRule): FieldSpec[] => [
 
 export function setRule(rule: AlertRule = {}): void {
   openDialog(
-    <Act
+    <ActionDialog
       title={rule.name ? t.changeRule(rule.name) : t.newRule}
       verb={text.form.save}
       fields={fields(rule)}
@@ -45,7 +45,7 @@ export function setRule(rule: AlertRule = {}): void {
         })
       }
       run={(v) =>
-        change("PUT", to`/v1/alert-rules/${v.name}`, {
+        change("PUT", urlPath`/v1/alert-rules/${v.name}`, {
           rule: {
             signal: v.signal,
             test: v.test,
@@ -65,10 +65,10 @@ export function setRule(rule: AlertRule = {}): void {
 
 export function deleteRule({ name = "" }: AlertRule): void {
   openDialog(
-    <Act title={t.deleteRule(name)} verb={text.form.delete} danger confirm={name} command={() => novacron("alert-rule delete", [name])} run={() => change("DELETE", to`/v1/alert-rules/${name}`)}>
+    <ActionDialog title={t.deleteRule(name)} verb={text.form.delete} danger confirm={name} command={() => novacron("alert-rule delete", [name])} run={() => change("DELETE", urlPath`/v1/alert-rules/${name}`)}>
       <p>{t.deleteRuleEffect}</p>
-    </Act>,
+    </ActionDialog>,
   );
 }
 
-export const deleteSilence = ({ name }: Silence) => void change("DELETE", to`/v1/silences/${name}`).then(() => say(t.silenceEnded(name ?? "")), (error: Error) => say(error.message));
+export const deleteSilence = ({ name }: Silence) => void change("DELETE", urlPath`/v1/silences/${name}`).then(() => showNotice(t.silenceEnded(name ?? "")), (error: Error) => showNotice(error.message));

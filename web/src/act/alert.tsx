@@ -1,25 +1,25 @@
 // Actions on alerts: acknowledge and silence.
 import { change } from "../api/call";
 import type { Alert } from "../api/schema";
-import { to } from "../nav/route";
-import { say } from "../shell/notice";
+import { urlPath } from "../nav/route";
+import { showNotice } from "../shell/notice";
 import { text } from "../text";
-import { Act } from "../ui/act";
+import { ActionDialog } from "../ui/action-dialog";
 import { novacron } from "../ui/command";
 import { openDialog } from "../ui/dialog";
 
 const t = text.alerts;
 
 export const acknowledge = (alert: Alert) =>
-  void change("POST", to`/v1/alerts/${alert.rule}/${alert.name}` + ":acknowledge", { project: alert.project }).then(
-    () => say(t.acknowledged(alert.rule ?? "", alert.name ?? "")),
-    (error: Error) => say(error.message),
+  void change("POST", urlPath`/v1/alerts/${alert.rule}/${alert.name}` + ":acknowledge", { project: alert.project }).then(
+    () => showNotice(t.acknowledged(alert.rule ?? "", alert.name ?? "")),
+    (error: Error) => showNotice(error.message),
   );
 
 /** Opens the dialog for a new silence, prefilled from the alert if one is given. */
 export function silence(alert: Partial<Alert> = {}): void {
   openDialog(
-    <Act
+    <ActionDialog
       title={t.silenceTitle(alert.name ?? "")}
       verb={t.silence}
       fields={[
@@ -33,10 +33,10 @@ export function silence(alert: Partial<Alert> = {}): void {
       command={({ name, rule, of, project, hours, reason }) => novacron("silence set", [name], { rule, of, project, hours, reason })}
       run={({ name, rule, of, project, hours, reason }) => {
         const until = new Date(Date.now() + Number(hours) * 3_600_000).toISOString();
-        return change("PUT", to`/v1/silences/${name}`, { what: { rule, of, project, reason, until } });
+        return change("PUT", urlPath`/v1/silences/${name}`, { what: { rule, of, project, reason, until } });
       }}
     >
       <p>{t.silenceEffect}</p>
-    </Act>,
+    </ActionDialog>,
   );
 }

@@ -1,25 +1,25 @@
 // Actions on volumes and snapshots.
 import { change, get } from "../api/call";
 import type { Outcome, Snapshot, Vm, Volume } from "../api/schema";
-import { to } from "../nav/route";
-import { say } from "../shell/notice";
+import { urlPath } from "../nav/route";
+import { showNotice } from "../shell/notice";
 import { text } from "../text";
-import { Act } from "../ui/act";
+import { ActionDialog } from "../ui/action-dialog";
 import { inProject, novacron } from "../ui/command";
 import { openDialog } from "../ui/dialog";
 import type { FieldSpec } from "../ui/field";
-import { merging } from "../ui/merge";
-import { mib, toMib, typed } from "../ui/units";
+import { saveWithMerge } from "../ui/merge";
+import { mib, toMib, sizeInput } from "../ui/units";
 
 const t = text.volumes;
 const s = text.snapshots;
-const asked = (kind: string, name = "") => text.vmActs.asked(text.kinds[kind] ?? kind, name);
-const path = ({ project, name }: Volume) => to`/v1/projects/${project}/volumes/${name}`;
-const snapshots = ({ project, name }: Pick<Vm, "project" | "name">) => to`/v1/projects/${project}/vms/${name}/snapshots`;
+const accepted = (kind: string, name = "") => text.vmActions.asked(text.kinds[kind] ?? kind, name);
+const path = ({ project, name }: Volume) => urlPath`/v1/projects/${project}/volumes/${name}`;
+const snapshots = ({ project, name }: Pick<Vm, "project" | "name">) => urlPath`/v1/projects/${project}/vms/${name}/snapshots`;
 
 export function createVolume(projects: string[], pools: string[]): void {
   openDialog(
-    <Act
+    <ActionDialog
       title={t.add}
       verb={t.add}
       fields={[
@@ -30,10 +30,10 @@ export function createVolume(projects: string[], pools: string[]): void {
         { name: "deleteWithVm", label: t.deleteWithVm, kind: "check" },
       ]}
       command={(v) => novacron("volume create", [v.name], { project: inProject(v.project), size: v.size, pool: v.pool, "delete-with-vm": v.deleteWithVm === "true" })}
-      run={(v) => change("POST", to`/v1/projects/${v.project}/volumes`, { name: v.name, sizeMib: toMib(v.size ?? ""), pool: v.pool, deleteWithVm: v.deleteWithVm === "true" })}
+      run={(v) => change("POST", urlPath`/v1/projects/${v.project}/volumes`, { name: v.name, sizeMib: toMib(v.size ?? ""), pool: v.pool, deleteWithVm: v.deleteWithVm === "true" })}
     >
       <p>{t.what}</p>
-    </Act>,
+    </ActionDialog>,
   );
 }
 
@@ -42,7 +42,7 @@ export function attach(volumes: Volume[], vms: Pick<Vm, "name">[]): void {
   const [volume, vm] = [volumes[0]?.name ?? "", vms[0]?.name ?? ""];
   const project = volumes[0]?.project;
   openDialog(
-    <Act
+    <ActionDialog
       title={volumes.length === 1 ? t.attachTitle(volume) : t.attachTo(vm)}
       verb={t.attach}
       fields={[
@@ -50,82 +50,82 @@ export function attach(volumes: Volume[], vms: Pick<Vm, "name">[]): void {
         { name: "vm", label: "VM", kind: "select", options: vms.map(({ name = "" }) => [name, name]), value: vm },
       ]}
       command={({ vm, volume }) => novacron("vm attach", [vm, volume], { project: inProject(project) })}
-      run={async ({ vm, volume }) => say(asked("attach", volume), (await change<Outcome>("POST", to`/v1/projects/${project}/volumes/${volume}` + ":attach", { vm })).operation)}
+      run={async ({ vm, volume }) => showNotice(accepted("attach", volume), (await change<Outcome>("POST", urlPath`/v1/projects/${project}/volumes/${volume}` + ":attach", { vm })).operation)}
     >
       <p>{t.attachEffect}</p>
-    </Act>,
+    </ActionDialog>,
   );
 }
 
 export function detach(volume: Volume): void {
   const { name = "", vm, project } = volume;
   openDialog(
-    <Act
+    <ActionDialog
       title={t.detachTitle(name)}
       verb={t.detach}
       command={() => novacron("vm detach", [vm, name], { project: inProject(project) })}
-      run={async () => say(asked("detach", name), (await change<Outcome>("POST", `${path(volume)}:detach`)).operation)}
+      run={async () => showNotice(accepted("detach", name), (await change<Outcome>("POST", `${path(volume)}:detach`)).operation)}
     >
       <p>{t.detachEffect}</p>
-    </Act>,
+    </ActionDialog>,
   );
 }
 
 export function grow(volume: Volume): void {
   const { name = "", project } = volume;
-  const fields = ({ sizeMib }: Volume): FieldSpec[] => [{ name: "size", label: t.size, kind: "size", required: true, value: typed(sizeMib), path: "sizeMib" }];
+  const fields = ({ sizeMib }: Volume): FieldSpec[] => [{ name: "size", label: t.size, kind: "size", required: true, value: sizeInput(sizeMib), path: "sizeMib" }];
   const read = () => get<Volume>(path(volume));
   openDialog(
-    <Act
+    <ActionDialog
       title={t.growTitle(name)}
       verb={t.grow}
       fields={fields(volume)}
       command={({ size }) => novacron("volume resize", [name, size], { project: inProject(project) })}
-      run={merging({ shown: volume, read, fields, send: ({ etag }, { size = "" }) => change("PATCH", path(volume), { sizeMib: toMib(size), etag }) })}
+      run={saveWithMerge({ shown: volume, read, fields, send: ({ etag }, { size = "" }) => change("PATCH", path(volume), { sizeMib: toMib(size), etag }) })}
     >
       <p>{t.growHint}</p>
-    </Act>,
+    </ActionDialog>,
   );
 }
 
 export function deleteVolume(volume: Volume): void {
   const { name = "", project, sizeMib } = volume;
   openDialog(
-    <Act title={t.deleteTitle(name)} verb={text.form.delete} danger confirm={name} command={() => novacron("volume delete", [name], { project: inProject(project) })} run={() => change("DELETE", path(volume))}>
+    <ActionDialog title={t.deleteTitle(name)} verb={text.form.delete} danger confirm={name} command={() => novacron("volume delete", [name], { project: inProject(project) })} run={() => change("DELETE", path(volume))}>
       <p>{t.deleteEffect(mib(sizeMib))}</p>
-    </Act>,
+    </ActionDialog>,
   );
 }
 
 /** The default snapshot name, which sorts by time. */
-const usualName = () => new Date().toISOString().slice(0, 16).replace(/[T:]/g, "-");
+const defaultName = () => new Date().toISOString().slice(0, 16).replace(/[T:]/g, "-");
 
 export function takeSnapshot(vm: Vm): void {
   openDialog(
-    <Act
+    <ActionDialog
       title={s.takeTitle(vm.name)}
       verb={s.take}
       fields={[
-        { name: "name", label: text.columns.name, required: true, value: usualName() },
+        { name: "name", label: text.columns.name, required: true, value: defaultName() },
         { name: "mustFreeze", label: s.mustFreeze, hint: s.mustFreezeHint, kind: "check" },
       ]}
       command={({ name, mustFreeze }) => novacron("snapshot create", [vm.name, name], { project: inProject(vm.project), "must-freeze": mustFreeze === "true" })}
-      run={async ({ name, mustFreeze }) => say(asked("snapshot", vm.name), (await change<Outcome>("POST", snapshots(vm), { name, mustFreeze: mustFreeze === "true" })).operation)}
+      run={async ({ name, mustFreeze }) => showNotice(accepted("snapshot", vm.name), (await change<Outcome>("POST", snapshots(vm), { name, mustFreeze: mustFreeze === "true" })).operation)}
     >
       <p>{s.takeEffect}</p>
-    </Act>,
+    </ActionDialog>,
   );
 }
 
 export function rollBack({ vm = "", name = "", project = "", skippedVolumes = [] }: Snapshot): void {
   openDialog(
-    <Act
+    <ActionDialog
       title={s.rollBackTitle(vm, name)}
       verb={s.rollBack}
       danger
       confirm={vm}
       command={() => novacron("vm rollback", [vm, name], { project: inProject(project) })}
-      run={async () => say(asked("rollback", vm), (await change<Outcome>("POST", `${snapshots({ project, name: vm })}${to`/${name}`}:rollBack`)).operation)}
+      run={async () => showNotice(accepted("rollback", vm), (await change<Outcome>("POST", `${snapshots({ project, name: vm })}${urlPath`/${name}`}:rollBack`)).operation)}
     >
       <p>{s.rollBackEffect}</p>
       {skippedVolumes.map((volume) => (
@@ -133,20 +133,20 @@ export function rollBack({ vm = "", name = "", project = "", skippedVolumes = []
           <strong>{s.rollBackSkips(volume.name ?? "", volume.message ?? "")}</strong>
         </p>
       ))}
-    </Act>,
+    </ActionDialog>,
   );
 }
 
 export function deleteSnapshot({ vm = "", name = "", project = "" }: Snapshot): void {
   openDialog(
-    <Act
+    <ActionDialog
       title={s.deleteTitle(name)}
       verb={text.form.delete}
       danger
       command={() => novacron("snapshot delete", [vm, name], { project: inProject(project) })}
-      run={() => change("DELETE", `${snapshots({ project, name: vm })}${to`/${name}`}`)}
+      run={() => change("DELETE", `${snapshots({ project, name: vm })}${urlPath`/${name}`}`)}
     >
       <p>{s.deleteEffect}</p>
-    </Act>,
+    </ActionDialog>,
   );
 }

@@ -1,38 +1,38 @@
 // Actions on hosts.
 import { change } from "../api/call";
 import type { Host, Outcome, PreviewDrainResponse } from "../api/schema";
-import { go, to } from "../nav/route";
+import { navigate, urlPath } from "../nav/route";
 import { fromLines, toLines } from "../pages/create/pairs";
-import { say } from "../shell/notice";
+import { showNotice } from "../shell/notice";
 import { text } from "../text";
-import { Act } from "../ui/act";
-import { useAsked } from "../ui/asked";
+import { ActionDialog } from "../ui/action-dialog";
+import { useFetch } from "../ui/fetch";
 import { novacron } from "../ui/command";
 import { openDialog } from "../ui/dialog";
 
 const t = text.hosts;
-const path = (host: Host) => to`/v1/hosts/${host.name}`;
+const path = (host: Host) => urlPath`/v1/hosts/${host.name}`;
 
-async function send(deed: string, host: Host): Promise<void> {
-  const { operation } = await change<Outcome>("POST", `${path(host)}:${deed}`);
-  say(t.asked(text.hostVerbs[deed] ?? deed, host.name ?? ""), operation);
+async function send(action: string, host: Host): Promise<void> {
+  const { operation } = await change<Outcome>("POST", `${path(host)}:${action}`);
+  showNotice(t.asked(text.hostVerbs[action] ?? action, host.name ?? ""), operation);
 }
 
 /** Uncordons or restores a host. Both are harmless, so there is no confirmation. */
-export const open = (deed: "uncordon" | "restore", host: Host) => void send(deed, host).catch((error: Error) => say(error.message));
+export const reopen = (action: "uncordon" | "restore", host: Host) => void send(action, host).catch((error: Error) => showNotice(error.message));
 
 /** Starts an operation that checks whether the host's driver responds. */
 export const probe = (host: Host) =>
   void change<Outcome>("POST", "/v1/operations:probe", { hosts: [host.name] }).then(
-    ({ operation }) => go(to`/operations/${operation}`),
-    (error: Error) => say(error.message),
+    ({ operation }) => navigate(urlPath`/operations/${operation}`),
+    (error: Error) => showNotice(error.message),
   );
 
 export function cordon(host: Host): void {
   openDialog(
-    <Act title={t.cordonTitle(host.name ?? "")} verb={t.cordon} command={() => novacron("host cordon", [host.name])} run={() => send("cordon", host)}>
+    <ActionDialog title={t.cordonTitle(host.name ?? "")} verb={t.cordon} command={() => novacron("host cordon", [host.name])} run={() => send("cordon", host)}>
       <p>{t.cordonEffect}</p>
-    </Act>,
+    </ActionDialog>,
   );
 }
 
@@ -40,12 +40,12 @@ export const drain = (host: Host) => openDialog(<Drain host={host} />);
 
 /** The drain dialog, with a preview of where each VM would go. */
 function Drain({ host }: { host: Host }) {
-  const { value } = useAsked<PreviewDrainResponse>(`${path(host)}:previewDrain`);
+  const { value } = useFetch<PreviewDrainResponse>(`${path(host)}:previewDrain`);
   const vms = value?.vms ?? [];
   const stay = vms.filter(({ fate }) => fate === "stays");
   return (
-    <Act title={t.drainTitle(host.name ?? "")} verb={t.drain} command={() => novacron("host drain", [host.name])} run={() => send("drain", host)}>
-      <p>{value ? t.drainEffect(vms.length - stay.length, stay.length) : text.foot.connecting}</p>
+    <ActionDialog title={t.drainTitle(host.name ?? "")} verb={t.drain} command={() => novacron("host drain", [host.name])} run={() => send("drain", host)}>
+      <p>{value ? t.drainEffect(vms.length - stay.length, stay.length) : text.footer.connecting}</p>
       {vms.length > 0 && (
         <div class="scrolled" tabIndex={0} role="region" aria-label={t.preview}>
           <table class="plain">
@@ -66,16 +66,16 @@ function Drain({ host }: { host: Host }) {
           </table>
         </div>
       )}
-    </Act>
+    </ActionDialog>
   );
 }
 
 export function confirmDead(host: Host): void {
   const name = host.name ?? "";
   openDialog(
-    <Act title={t.confirmTitle(name)} verb={t.confirm} danger confirm={name} command={() => novacron("host confirm-dead", [name])} run={() => send("confirmDead", host)}>
+    <ActionDialog title={t.confirmTitle(name)} verb={t.confirm} danger confirm={name} command={() => novacron("host confirm-dead", [name])} run={() => send("confirmDead", host)}>
       <p>{t.confirmEffect}</p>
-    </Act>,
+    </ActionDialog>,
   );
 }
 
@@ -83,12 +83,12 @@ export function removeHost(host: Host): void {
   const name = host.name ?? "";
   const run = async () => {
     await change("DELETE", path(host));
-    go("/hosts");
+    navigate("/hosts");
   };
   openDialog(
-    <Act title={t.removeTitle(name)} verb={t.remove} danger confirm={name} command={() => novacron("host remove", [name])} run={run}>
+    <ActionDialog title={t.removeTitle(name)} verb={t.remove} danger confirm={name} command={() => novacron("host remove", [name])} run={run}>
       <p>{t.removeEffect}</p>
-    </Act>,
+    </ActionDialog>,
   );
 }
 
@@ -100,7 +100,7 @@ export function labelHost(host: Host): void {
     return { set, remove: Object.keys(before).filter((key) => !(key in set)) };
   };
   openDialog(
-    <Act
+    <ActionDialog
       title={t.labelTitle(host.name ?? "")}
       verb={text.form.save}
       fields={[{ name: "labels", label: text.columns.labels, hint: t.labelHint, kind: "area", value: toLines(before), path: "set" }]}

@@ -1,19 +1,19 @@
 // Actions on providers (cloud accounts).
 import { change, get } from "../api/call";
 import type { Currency, Offer, Provider } from "../api/schema";
-import { go, to } from "../nav/route";
-import { say } from "../shell/notice";
+import { navigate, urlPath } from "../nav/route";
+import { showNotice } from "../shell/notice";
 import { text } from "../text/more";
-import { Act } from "../ui/act";
+import { ActionDialog } from "../ui/action-dialog";
 import { novacron } from "../ui/command";
 import { openDialog } from "../ui/dialog";
 import type { Values } from "../ui/draft";
 import type { FieldSpec } from "../ui/field";
-import { merging } from "../ui/merge";
-import { priceIn } from "../ui/units";
+import { saveWithMerge } from "../ui/merge";
+import { setPriceCurrency } from "../ui/units";
 
 const t = text.providers;
-const path = (provider: Provider) => to`/v1/providers/${provider.name}`;
+const path = (provider: Provider) => urlPath`/v1/providers/${provider.name}`;
 const micros = (dollars = "") => String(Math.round(Number(dollars) * 1e6));
 /** Bytes are sent as base64. */
 const bytes = (typed = "") => btoa(String.fromCharCode(...new TextEncoder().encode(typed)));
@@ -34,7 +34,7 @@ const command = (verb: string, name: string, v: Values, more = {}) =>
 
 export function addProvider(): void {
   openDialog(
-    <Act
+    <ActionDialog
       title={t.add}
       verb={t.add}
       fields={[
@@ -60,7 +60,7 @@ export function addProvider(): void {
       }
     >
       <p>{t.addEffect}</p>
-    </Act>,
+    </ActionDialog>,
   );
 }
 
@@ -69,12 +69,12 @@ export function changeProvider(provider: Provider): void {
   const fields = (row: Provider) => [...limits(row), ...credentials];
   const read = () => get<Provider>(path(provider));
   openDialog(
-    <Act
+    <ActionDialog
       title={t.changeTitle(name)}
       verb={text.form.save}
       fields={fields(provider)}
       command={(v) => command("update", name, v)}
-      run={merging({
+      run={saveWithMerge({
         shown: provider,
         read,
         fields,
@@ -89,13 +89,13 @@ export function changeProvider(provider: Provider): void {
       })}
     >
       <p>{t.changeEffect}</p>
-    </Act>,
+    </ActionDialog>,
   );
 }
 
 export function adjustPrices(provider: Provider): void {
   openDialog(
-    <Act
+    <ActionDialog
       title={t.adjustTitle(provider.name ?? "")}
       verb={text.form.save}
       fields={[{ name: "percent", label: t.percent, kind: "number", required: true, value: String(provider.pricePercent ?? 0), hint: t.percentHint }]}
@@ -107,7 +107,7 @@ export function adjustPrices(provider: Provider): void {
 
 export function setCurrency({ code, dollarMicros }: Currency): void {
   openDialog(
-    <Act
+    <ActionDialog
       title={t.currency}
       verb={text.form.save}
       fields={[
@@ -117,29 +117,29 @@ export function setCurrency({ code, dollarMicros }: Currency): void {
       command={({ code, dollar }) => novacron("price currency", [code], { dollar })}
       run={async ({ code = "", dollar }) => {
         await change("POST", "/v1/currency", { code, dollarMicros: micros(dollar) });
-        priceIn(code.toUpperCase());
+        setPriceCurrency(code.toUpperCase());
       }}
     >
       <p>{t.currencyEffect}</p>
-    </Act>,
+    </ActionDialog>,
   );
 }
 
 export function setPrice(provider: string, { region = "", machine = "", priceMicrosPerHour }: Offer): void {
   openDialog(
-    <Act
+    <ActionDialog
       title={t.priceTitle(machine)}
       verb={text.form.save}
       fields={[{ name: "price", label: t.price, kind: "number", value: priceMicrosPerHour && dollars(priceMicrosPerHour), hint: t.priceHint, path: "priceMicrosPerHour" }]}
       command={({ price }) => novacron("price set", [`${provider}/${region}/${machine}`, price ? `${price}/h` : "none"])}
-      run={({ price }) => change("POST", to`/v1/providers/${provider}` + ":setPrice", { region, machine, priceMicrosPerHour: micros(price) })}
+      run={({ price }) => change("POST", urlPath`/v1/providers/${provider}` + ":setPrice", { region, machine, priceMicrosPerHour: micros(price) })}
     />,
   );
 }
 
 export function mapImage(provider: Provider): void {
   openDialog(
-    <Act
+    <ActionDialog
       title={t.mapTitle(provider.name ?? "")}
       verb={text.form.save}
       fields={[
@@ -156,9 +156,9 @@ export function mapImage(provider: Provider): void {
 export function confirmProvider(provider: Provider): void {
   const name = provider.name ?? "";
   openDialog(
-    <Act title={t.confirmTitle(name)} verb={t.confirm} danger confirm={name} command={() => novacron("provider confirm", [name])} run={() => change("POST", `${path(provider)}:confirm`)}>
+    <ActionDialog title={t.confirmTitle(name)} verb={t.confirm} danger confirm={name} command={() => novacron("provider confirm", [name])} run={() => change("POST", `${path(provider)}:confirm`)}>
       <p>{t.confirmEffect}</p>
-    </Act>,
+    </ActionDialog>,
   );
 }
 
@@ -166,12 +166,12 @@ export function removeProvider(provider: Provider): void {
   const name = provider.name ?? "";
   const run = async () => {
     await change("DELETE", path(provider));
-    say(t.removed(name));
-    go("/providers");
+    showNotice(t.removed(name));
+    navigate("/providers");
   };
   openDialog(
-    <Act title={t.removeTitle(name)} verb={text.form.delete} danger confirm={name} command={() => novacron("provider delete", [name])} run={run}>
+    <ActionDialog title={t.removeTitle(name)} verb={text.form.delete} danger confirm={name} command={() => novacron("provider delete", [name])} run={run}>
       <p>{t.removeEffect}</p>
-    </Act>,
+    </ActionDialog>,
   );
 }

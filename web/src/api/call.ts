@@ -15,7 +15,7 @@ interface Detail {
 const camel = (name: string) => name.replace(/_(\w)/g, (_, letter: string) => letter.toUpperCase());
 
 /** An error response from the API. Status 0: there was no response, or the change was not sent. */
-export class Refusal extends Error {
+export class ApiError extends Error {
   readonly reason: string;
   /** Validation errors, by field name. */
   readonly fields: Record<string, string> = {};
@@ -28,24 +28,24 @@ export class Refusal extends Error {
 }
 
 /** The newest revision that the page has seen. The cluster uses it to distinguish a late retry from a new request. */
-export const seen = { revision: "0" };
+export const lastSeen = { revision: "0" };
 
 /** Shows the sign-in dialog, and resolves when there is a session again. */
 export const renewal = { ask: async (): Promise<void> => undefined };
 
 /** Whether the cluster has lost its majority. Reads then return one node's stale state. */
-export const undecided = new Cell(false);
+export const noQuorum = new Cell(false);
 /** Pending reads. They are aborted and retried as stale reads as soon as the majority is lost. */
 const reads = new Set<AbortController>();
-undecided.listen(() => reads.forEach((read) => read.abort()));
+noQuorum.listen(() => reads.forEach((read) => read.abort()));
 
 /** Calls that have no `freshness` parameter, or that query a host. */
-const AS_IT_IS = /^\/v1\/(session|search|version|events)|\/(foreign|orphans)\b|:(consoleLog|picture|previewDrain|usage)\b/;
-const fresh = (path: string) => (undecided.get() && !AS_IT_IS.test(path) ? `${path}${path.includes("?") ? "&" : "?"}freshness.stale=true` : path);
+const NO_FRESHNESS = /^\/v1\/(session|search|version|events)|\/(foreign|orphans)\b|:(consoleLog|picture|previewDrain|usage)\b/;
+const withFreshness = (path: string) => (noQuorum.get() && !NO_FRESHNESS.test(path) ? `${path}${path.includes("?") ? "&" : "?"}freshness.stale=true` : path);
 
-const LIMIT_MS = 20_000;
-const PAUSES_MS = [200, 600, 1500, 3000];
-const OWN_HEADER = { "x-novacron-ui": "1" };
+const TIMEOUT_MS = 20_000;
+const RETRY_DELAYS_MS = [200, 600, 1500, 3000];
+const UI_HEADER = { "x-novacron-ui": "1" };
 
 type Method = "GET" | "POST" | "PUT" | "PATCH" | "DELETE";
 
@@ -54,18 +54,18 @@ export async function get<T>(path: string, signal?: AbortSignal): Promise<T> {
 }
 
 /** Reads with a short timeout and no retries, for polling. */
-export async function glance<T>(path: string, limitMs: number): Promise<T> {
-  const answer = await once("GET", path, undefined, AbortSignal.timeout(limitMs));
-  if (answer.status === 401) await renewal.ask();
-  if (!answer.ok) throw await refusal(answer);
-  return (await answer.json()) as T;
+export async function poll<T>(path: string, timeoutMs: number): Promise<T> {
+  const response = await fetchOnce("GET", path, undefined, AbortSignal.timeout(timeoutMs));
+  if (response.status === 401) await renewal.ask();
+  if (!response.ok) throw await toApiError(response);
+  return (await response.json()) as T;
 }
 
 /** Sends a change. Its request id makes it take effect only once, however often it is retried. */
 export async function change<T = unknown>(method: Method, path: string, body: object = {}): Promise<T> {
   // The request would wait for a majority, and could take effect long after the user has given up.
-  if (undecided.get()) throw new Refusal(0, "");
-  const mutation = { requestId: crypto.randomUUID(), sinceRevision: seen.revision };
+  if (noQuorum.get()) throw new ApiError(0, "");
+  const mutation = { requestId: crypto.randomUUID(), sinceRevision: lastSeen.revision };
   if (method === "DELETE") {
     const query = new URLSearchParams(Object.entries(mutation).map(([name, value]) => [`mutation.${name}`, value]));
     const joined = `${path}${path.includes("?") ? "&" : "?"}${query}`;
@@ -75,57 +75,57 @@ export async function change<T = unknown>(method: Method, path: string, body: ob
 }
 
 /** Sends a POST without a request id, for calls such as a plan that do not change the cluster's state. */
-export async function question<T>(path: string, body: object, signal?: AbortSignal): Promise<T> {
+export async function post<T>(path: string, body: object, signal?: AbortSignal): Promise<T> {
   return (await (await send("POST", path, body, signal)).json()) as T;
 }
 
 /** Opens an event stream. */
 export async function stream(path: string, signal: AbortSignal): Promise<ReadableStream<Uint8Array>> {
-  const answer = await fetch(path, { headers: { ...OWN_HEADER, accept: "text/event-stream" }, signal });
-  if (!answer.ok || !answer.body) throw await refusal(answer);
-  return answer.body;
+  const response = await fetch(path, { headers: { ...UI_HEADER, accept: "text/event-stream" }, signal });
+  if (!response.ok || !response.body) throw await toApiError(response);
+  return response.body;
 }
 
 export async function send(method: Method, path: string, body?: object, signal?: AbortSignal): Promise<Response> {
   for (let attempt = 0; ; attempt++) {
-    const answer = await (method === "GET" ? read(path, signal) : once(method, path, body, signal)).catch((error: unknown) => {
+    const response = await (method === "GET" ? read(path, signal) : fetchOnce(method, path, body, signal)).catch((error: unknown) => {
       if (signal?.aborted) throw error;
       return undefined;
     });
-    if (answer?.ok) return answer;
-    if (answer?.status === 401 && !path.startsWith("/v1/session")) {
+    if (response?.ok) return response;
+    if (response?.status === 401 && !path.startsWith("/v1/session")) {
       await renewal.ask();
       continue;
     }
-    const pause = PAUSES_MS[attempt];
-    const passing = !answer || answer.status === 502 || answer.status === 503 || answer.status === 504;
-    if (!passing || pause === undefined) throw answer ? await refusal(answer) : new Refusal(0, "");
-    await new Promise((wake) => setTimeout(wake, pause * (0.5 + Math.random())));
+    const delay = RETRY_DELAYS_MS[attempt];
+    const transient = !response || response.status === 502 || response.status === 503 || response.status === 504;
+    if (!transient || delay === undefined) throw response ? await toApiError(response) : new ApiError(0, "");
+    await new Promise((wake) => setTimeout(wake, delay * (0.5 + Math.random())));
   }
 }
 
 async function read(path: string, signal?: AbortSignal): Promise<Response> {
-  const own = new AbortController();
-  reads.add(own);
+  const controller = new AbortController();
+  reads.add(controller);
   try {
-    return await once("GET", fresh(path), undefined, signal ? either(signal, own.signal) : own.signal);
+    return await fetchOnce("GET", withFreshness(path), undefined, signal ? anySignal(signal, controller.signal) : controller.signal);
   } finally {
-    reads.delete(own);
+    reads.delete(controller);
   }
 }
 
-function once(method: Method, path: string, body?: object, signal?: AbortSignal): Promise<Response> {
-  const limit = AbortSignal.timeout(LIMIT_MS);
+function fetchOnce(method: Method, path: string, body?: object, signal?: AbortSignal): Promise<Response> {
+  const limit = AbortSignal.timeout(TIMEOUT_MS);
   return fetch(path, {
     method,
-    headers: body ? { ...OWN_HEADER, "content-type": "application/json" } : OWN_HEADER,
+    headers: body ? { ...UI_HEADER, "content-type": "application/json" } : UI_HEADER,
     body: body ? JSON.stringify(body) : undefined,
-    signal: signal ? either(signal, limit) : limit,
+    signal: signal ? anySignal(signal, limit) : limit,
   });
 }
 
 /** Replaces `AbortSignal.any`, which some supported browsers lack. */
-function either(a: AbortSignal, b: AbortSignal): AbortSignal {
+function anySignal(a: AbortSignal, b: AbortSignal): AbortSignal {
   const both = new AbortController();
   for (const signal of [a, b]) {
     if (signal.aborted) both.abort(signal.reason);
@@ -134,7 +134,7 @@ function either(a: AbortSignal, b: AbortSignal): AbortSignal {
   return both.signal;
 }
 
-async function refusal(answer: Response): Promise<Refusal> {
-  const body = (await answer.json().catch(() => ({}))) as { message?: string; details?: Detail[] };
-  return new Refusal(answer.status, body.message ?? `${answer.status} ${answer.statusText}`, body.details);
+async function toApiError(response: Response): Promise<ApiError> {
+  const body = (await response.json().catch(() => ({}))) as { message?: string; details?: Detail[] };
+  return new ApiError(response.status, body.message ?? `${response.status} ${response.statusText}`, body.details);
 }

@@ -1,6 +1,6 @@
 // The user's session. The credential itself is in a cookie that scripts cannot read.
 import { Cell } from "../live/cell";
-import { Refusal, get, question, renewal, send } from "./call";
+import { ApiError, get, post, renewal, send } from "./call";
 
 export interface Session {
   credential?: string;
@@ -16,68 +16,68 @@ export interface Session {
 /** `undefined` until the cluster has responded; `null` if the user is not signed in. */
 export const session = new Cell<Session | null | undefined>(undefined);
 /** Whether the session ended while the page was open. */
-export const ended = new Cell(false);
+export const sessionEnded = new Cell(false);
 
 /** Whether the one-time code in the URL was rejected. */
-export const spent = new Cell(false);
+export const codeRejected = new Cell(false);
 
 let renewed: Promise<void> | undefined;
 let resume: () => void = () => undefined;
 
 renewal.ask = () => {
   // Before the first sign-in, the sign-in page is shown instead of the dialog. Waiting requests are retried afterwards.
-  ended.set(Boolean(session.get()));
+  sessionEnded.set(Boolean(session.get()));
   return (renewed ??= new Promise((done) => (resume = done)));
 };
 
 /** Signs in with a credential or with a one-time code. */
 export async function signIn(secret: string): Promise<void> {
-  goOn(await question<Session>("/v1/session", { secret }));
+  adoptSession(await post<Session>("/v1/session", { secret }));
 }
 
 /** Lists the identity providers for sign-in. */
 export const issuers = async (): Promise<string[]> => (await get<{ issuers?: string[] }>("/v1/session/issuers")).issuers ?? [];
 
 /** Why a sign-in through an identity provider failed: the cluster's error, or the provider's error code. */
-export const turnedAway = new Cell<unknown>(undefined);
+export const signInError = new Cell<unknown>(undefined);
 
 /** The path to which an identity provider redirects back. */
-const RETURN = "/signed-in";
-const BACK = "novacron-back";
+const REDIRECT_PATH = "/signed-in";
+const RETURN_TO_KEY = "novacron-back";
 
 /** Redirects to an identity provider, and remembers the current page for this tab. */
-export async function leaveFor(issuer: string, project: string): Promise<void> {
-  const { url } = await question<{ url: string }>("/v1/session:begin", { issuer, project, origin: location.origin });
-  sessionStorage.setItem(BACK, location.pathname + location.search);
+export async function redirectToIssuer(issuer: string, project: string): Promise<void> {
+  const { url } = await post<{ url: string }>("/v1/session:begin", { issuer, project, origin: location.origin });
+  sessionStorage.setItem(RETURN_TO_KEY, location.pathname + location.search);
   location.assign(url);
 }
 
 /** Completes a sign-in after the redirect from an identity provider. */
-async function comeBack(): Promise<void> {
-  const told = new URLSearchParams(location.search);
-  const back = sessionStorage.getItem(BACK) ?? "/";
+async function finishSignIn(): Promise<void> {
+  const params = new URLSearchParams(location.search);
+  const back = sessionStorage.getItem(RETURN_TO_KEY) ?? "/";
   // Remove the code from the URL, so that a reload does not send it again.
-  history.replaceState(null, "", back.startsWith(RETURN) ? "/" : back);
+  history.replaceState(null, "", back.startsWith(REDIRECT_PATH) ? "/" : back);
   dispatchEvent(new PopStateEvent("popstate"));
-  const [code, state] = [told.get("code"), told.get("state")];
+  const [code, state] = [params.get("code"), params.get("state")];
   try {
     // An attacker can craft a link to this page, so never show free text from the URL.
-    if (!code) throw /^[a-z_]{1,40}$/.exec(told.get("error") ?? "")?.[0] ?? "?";
-    session.set(await question<Session>("/v1/session:finish", { code, state }));
+    if (!code) throw /^[a-z_]{1,40}$/.exec(params.get("error") ?? "")?.[0] ?? "?";
+    session.set(await post<Session>("/v1/session:finish", { code, state }));
   } catch (error) {
-    turnedAway.set(error);
+    signInError.set(error);
   }
 }
 
 /** Resumes the session if the user has signed in from another tab meanwhile. */
-export async function lookAgain(): Promise<void> {
+export async function recheckSession(): Promise<void> {
   const found = await get<Session>("/v1/session").catch(() => undefined);
-  if (found) goOn(found);
+  if (found) adoptSession(found);
 }
 
-function goOn(found: Session): void {
+function adoptSession(found: Session): void {
   session.set(found);
-  ended.set(false);
+  sessionEnded.set(false);
   renewed = undefined;
   resume();
 }
@@ -90,27 +90,27 @@ export async function signOut(): Promise<void> {
 }
 
 /** Uses the browser's existing session, or signs in with the code that `novacron dashboard` put into the URL. */
-export async function begin(): Promise<void> {
-  if (location.pathname === RETURN) await comeBack();
+export async function initSession(): Promise<void> {
+  if (location.pathname === REDIRECT_PATH) await finishSignIn();
   if (session.get()) return;
   const code = new URLSearchParams(location.hash.slice(1)).get("code");
   if (code) {
     history.replaceState(history.state, "", location.pathname + location.search);
     if (await signIn(code).then(() => true, () => false)) return;
-    spent.set(true);
+    codeRejected.set(true);
   }
   try {
     session.set(await get<Session>("/v1/session"));
   } catch (error) {
-    if (error instanceof Refusal && error.status === 401) session.set(null);
-    else setTimeout(begin, 2000);
+    if (error instanceof ApiError && error.status === 401) session.set(null);
+    else setTimeout(initSession, 2000);
   }
 }
 
 const RANKS = ["viewer", "operator", "admin"];
 
 /** Whether the credential has at least this role, in the whole cluster if that is needed. */
-export function may(role: "operator" | "admin", where: "anywhere" | "cluster" = "anywhere"): boolean {
-  const who = session.get();
-  return RANKS.indexOf(who?.role ?? "") >= RANKS.indexOf(role) && (where === "anywhere" || !who?.project);
+export function hasRole(role: "operator" | "admin", where: "anywhere" | "cluster" = "anywhere"): boolean {
+  const user = session.get();
+  return RANKS.indexOf(user?.role ?? "") >= RANKS.indexOf(role) && (where === "anywhere" || !user?.project);
 }

@@ -1,5 +1,5 @@
 // The interface shared by the terminal and the screen.
-export interface Setting {
+export interface GuestOptions {
   /** The element in which the guest is shown. */
   target: HTMLElement;
   /** The VM's path in the API. */
@@ -15,8 +15,8 @@ export interface Guest {
   attach(socket: WebSocket): Promise<void>;
   focus(): void;
   /** Toolbar actions, by their key in `text`. */
-  deeds: Record<string, () => unknown>;
+  actions: Record<string, () => unknown>;
 }
 
 /** Whether a key press is Ctrl ], which leaves the guest as in `novacron vm console`. */
-export const leaves = (event: KeyboardEvent) => event.ctrlKey && event.key === "]";
+export const isEscapeKey = (event: KeyboardEvent) => event.ctrlKey && event.key === "]";

@@ -12,19 +12,19 @@ export class Log {
 
   /** Passes the output since the last read to `show`, in pieces. Concurrent reads are serialised. */
   read(show: (text: string) => void | Promise<void>): Promise<void> {
-    const turn = this.last.then(() => this.rest(show));
-    this.last = turn.catch(() => undefined);
-    return turn;
+    const result = this.last.then(() => this.readRemaining(show));
+    this.last = result.catch(() => undefined);
+    return result;
   }
 
-  private async rest(show: (text: string) => void | Promise<void>): Promise<void> {
+  private async readRemaining(show: (text: string) => void | Promise<void>): Promise<void> {
     for (;;) {
       const { text = "", nextOffset = "0" } = await get<ConsoleLog>(`${this.vm}:consoleLog?offset=${this.offset}&bytesMax=${BYTES_MAX}`, this.signal);
       // A guest that restarts, or moves to another host, may begin a new log.
-      const begunAnew = Number(nextOffset) < Number(this.offset);
-      this.offset = begunAnew ? "0" : nextOffset;
-      if (text && !begunAnew) await show(text);
-      if (!text && !begunAnew) return;
+      const restarted = Number(nextOffset) < Number(this.offset);
+      this.offset = restarted ? "0" : nextOffset;
+      if (text && !restarted) await show(text);
+      if (!text && !restarted) return;
     }
   }
 }

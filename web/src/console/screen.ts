@@ -1,15 +1,15 @@
 // A guest's screen, keyboard and mouse, by VNC.
 import RFB from "@novnc/novnc";
-import { type Guest, type Setting, leaves } from "./guest";
+import { type Guest, type GuestOptions, isEscapeKey } from "./guest";
 
 const CONTROL = 0xffe3;
 
-export function open({ target, signal, leave }: Setting): Guest {
+export function open({ target, signal, leave }: GuestOptions): Guest {
   let screen: RFB | undefined;
   let fits = true;
   // Runs in the capture phase, before noVNC gets the key.
-  const look = (event: KeyboardEvent) => {
-    if (!leaves(event)) return;
+  const onKeyDown = (event: KeyboardEvent) => {
+    if (!isEscapeKey(event)) return;
     event.preventDefault();
     event.stopPropagation();
     // Release Ctrl, because the guest has seen it pressed.
@@ -17,7 +17,7 @@ export function open({ target, signal, leave }: Setting): Guest {
     screen?.blur();
     leave();
   };
-  target.addEventListener("keydown", look, { capture: true, signal });
+  target.addEventListener("keydown", onKeyDown, { capture: true, signal });
   return {
     async attach(socket) {
       target.replaceChildren();
@@ -27,7 +27,7 @@ export function open({ target, signal, leave }: Setting): Guest {
       screen = next;
     },
     focus: () => screen?.focus(),
-    deeds: {
+    actions: {
       ctrlAltDel: () => {
         screen?.sendCtrlAltDel();
         screen?.focus();

@@ -1,16 +1,16 @@
 // A serial console in a terminal. Only one client can be attached at a time; the others can still read the log.
 import { FitAddon } from "@xterm/addon-fit";
 import { Terminal } from "@xterm/xterm";
-import { type Guest, type Setting, leaves } from "./guest";
+import { type Guest, type GuestOptions, isEscapeKey } from "./guest";
 import { Log } from "./log";
 
 /** Interval at which the log is polled while the terminal is not attached. */
-const EVERY_MS = 2000;
+const POLL_INTERVAL_MS = 2000;
 /** The minimum size. A guest does not know the terminal's size and assumes this one. */
 const [COLUMNS, ROWS] = [80, 24];
-const PIECE_BYTES = 32 * 1024;
+const CHUNK_BYTES = 32 * 1024;
 
-export function open({ target, vm, signal, leave }: Setting): Guest {
+export function open({ target, vm, signal, leave }: GuestOptions): Guest {
   const style = getComputedStyle(target);
   const terminal = new Terminal({
     cursorBlink: true,
@@ -27,16 +27,16 @@ export function open({ target, vm, signal, leave }: Setting): Guest {
   // The log has bare newlines, but a terminal also needs a carriage return.
   const show = (text: string) => new Promise<void>((drawn) => terminal.write(text.replace(/\r?\n/g, "\r\n"), drawn));
   /** The socket for input. Unset while the log is replayed, so that the terminal does not reply to old queries in it. */
-  let line: WebSocket | undefined;
+  let inputSocket: WebSocket | undefined;
 
   const send = (typed: Uint8Array<ArrayBuffer>) => {
-    for (let from = 0; from < typed.length; from += PIECE_BYTES) line?.send(typed.subarray(from, from + PIECE_BYTES));
+    for (let from = 0; from < typed.length; from += CHUNK_BYTES) inputSocket?.send(typed.subarray(from, from + CHUNK_BYTES));
   };
   terminal.onData((typed) => send(new TextEncoder().encode(typed)));
   terminal.onBinary((typed) => send(Uint8Array.from(typed, (letter) => letter.charCodeAt(0))));
   terminal.attachCustomKeyEventHandler((event) => {
     if (event.type !== "keydown" || !event.ctrlKey) return true;
-    if (leaves(event)) leave();
+    if (isEscapeKey(event)) leave();
     else if (event.shiftKey && event.code === "KeyC") void copy();
     else return true;
     event.preventDefault();
@@ -52,8 +52,8 @@ export function open({ target, vm, signal, leave }: Setting): Guest {
 
   const follow = async () => {
     while (!signal.aborted) {
-      if (!line && !document.hidden) await log.read(show).catch(() => undefined);
-      await new Promise((wake) => setTimeout(wake, EVERY_MS));
+      if (!inputSocket && !document.hidden) await log.read(show).catch(() => undefined);
+      await new Promise((wake) => setTimeout(wake, POLL_INTERVAL_MS));
     }
   };
   void follow();
@@ -67,11 +67,11 @@ export function open({ target, vm, signal, leave }: Setting): Guest {
       const begin = () => {
         // Output that arrived while the log was read may already be in the log.
         if (!written.includes(early)) terminal.write(early);
-        if (socket.readyState === WebSocket.OPEN) line = socket;
+        if (socket.readyState === WebSocket.OPEN) inputSocket = socket;
         ready();
       };
       socket.addEventListener("message", ({ data }: MessageEvent<ArrayBuffer>) => {
-        if (line === socket) return terminal.write(new Uint8Array(data));
+        if (inputSocket === socket) return terminal.write(new Uint8Array(data));
         early += decoder.decode(data, { stream: true });
         if (attached) return;
         // The first message is empty. Show the log first, which has all output so far.
@@ -79,15 +79,15 @@ export function open({ target, vm, signal, leave }: Setting): Guest {
         void log.read((text) => ((written += text), show(text))).then(begin, begin);
       });
       socket.addEventListener("close", () => {
-        if (line !== socket) return;
+        if (inputSocket !== socket) return;
         // Skip the part of the log that was already shown live.
         void log.read(() => undefined).catch(() => undefined);
-        line = undefined;
+        inputSocket = undefined;
       });
       return typeable;
     },
     focus: () => terminal.focus(),
-    deeds: {
+    actions: {
       copy,
       paste: async () => {
         terminal.paste(await navigator.clipboard.readText());

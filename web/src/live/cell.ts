@@ -11,7 +11,7 @@ export class Source {
     return () => void this.listeners.delete(listener);
   }
 
-  protected tell(): void {
+  protected notify(): void {
     for (const listener of [...this.listeners]) listener();
   }
 }
@@ -28,7 +28,7 @@ export class Cell<T> extends Source {
   set(value: T): void {
     if (Object.is(value, this.value)) return;
     this.value = value;
-    this.tell();
+    this.notify();
   }
 }
 
@@ -36,10 +36,10 @@ export class Cell<T> extends Source {
 export function useSources(...sources: Source[]): void {
   const [, redraw] = useState({});
   useEffect(() => {
-    const ends = sources.map((source) => source.listen(() => redraw({})));
+    const unsubscribers = sources.map((source) => source.listen(() => redraw({})));
     // Catch changes between rendering and subscribing.
     redraw({});
-    return () => ends.forEach((end) => end());
+    return () => unsubscribers.forEach((end) => end());
   }, sources);
 }
 

@@ -1,11 +1,11 @@
 // The dashboard's cache of the cluster's objects: listed once, then updated by events.
 import { useEffect } from "preact/hooks";
-import { get, seen } from "../api/call";
+import { get, lastSeen } from "../api/call";
 import { session } from "../api/session";
 import type { Alert, Change, Currency, Event, Host, Operation, Vm } from "../api/schema";
-import { priceIn } from "../ui/units";
+import { setPriceCurrency } from "../ui/units";
 import { Cell } from "./cell";
-import { followCluster, trust } from "./known";
+import { monitorCluster, freshness } from "./freshness";
 import { Rows, older, useRows } from "./rows";
 import { watch } from "./watch";
 
@@ -23,7 +23,7 @@ const PAGE = 1000;
 /** Ended operations to keep, for the footer and the recent history. */
 const ENDED_MAX = 1000;
 /** Delay before a failed listing is retried. */
-const LIST_AGAIN_MS = 2000;
+const RETRY_DELAY_MS = 2000;
 
 let named: { of: Host[]; byName: Map<string, Host> } = { of: [], byName: new Map() };
 export function hostNamed(name = ""): Host | undefined {
@@ -41,23 +41,23 @@ export function changesOf(kind: string): Cell<number> {
 }
 
 export function start(): void {
-  void followCluster();
+  void monitorCluster();
   void follow();
-  let before = trust.get();
-  trust.listen(() => {
+  let before = freshness.get();
+  freshness.listen(() => {
     // Refetch after an outage: pages have stale data.
-    if (trust.get() === "current" && before !== "waiting") tellAll();
-    before = trust.get();
+    if (freshness.get() === "current" && before !== "waiting") invalidateAll();
+    before = freshness.get();
   });
 }
 
 async function follow(): Promise<void> {
-  while (!(await listAll().then(() => true, () => false))) await new Promise((again) => setTimeout(again, LIST_AGAIN_MS));
-  await watch(take, listAll);
+  while (!(await listAll().then(() => true, () => false))) await new Promise((again) => setTimeout(again, RETRY_DELAY_MS));
+  await watch(applyEvent, listAll);
 }
 
 /** Makes all pages refetch their data. */
-function tellAll(): void {
+function invalidateAll(): void {
   for (const kind of changes.values()) kind.set(kind.get() + 1);
 }
 
@@ -65,14 +65,14 @@ type Page<T> = { revision?: string; nextPageToken?: string } & Record<string, T[
 
 /** Reads all lists. The watch resumes from the oldest list's revision, and newer rows are kept. */
 async function listAll(): Promise<void> {
-  const whole = !session.get()?.project;
+  const clusterWide = !session.get()?.project;
   const open = "page.filter=done!%3Dtrue";
   const recent = "page.orderBy=created_at%20desc";
   // Operations that ran before an interruption may have ended since.
-  operations.keep(({ done }) => Boolean(done));
-  if (whole) void get<Currency>("/v1/currency").then(({ code }) => priceIn(code), () => undefined);
+  operations.retain(({ done }) => Boolean(done));
+  if (clusterWide) void get<Currency>("/v1/currency").then(({ code }) => setPriceCurrency(code), () => undefined);
   const revisions = await Promise.all([
-    whole ? list(hosts, "/v1/hosts", "hosts") : hosts.finish(false),
+    clusterWide ? list(hosts, "/v1/hosts", "hosts") : hosts.finish(false),
     list(alerts, "/v1/alerts", "alerts"),
     list(operations, "/v1/operations", "operations", open),
     list(operations, "/v1/operations", "operations", "page.filter=status%3Dstuck"),
@@ -80,14 +80,14 @@ async function listAll(): Promise<void> {
     list(vms, "/v1/projects/-/vms", "vms", "", VMS_MAX),
   ]);
   const known = revisions.filter((revision): revision is string => Boolean(revision));
-  if (known.length) seen.revision = known.reduce((a, b) => (older(b, a) ? b : a));
+  if (known.length) lastSeen.revision = known.reduce((a, b) => (older(b, a) ? b : a));
   // Data fetched before this revision may have changed without an event, so refetch it.
-  tellAll();
+  invalidateAll();
 }
 
-async function list<T extends { etag?: string }>(rows: Rows<T>, path: string, name: string, query = "", most = 100_000): Promise<string | undefined> {
+async function list<T extends { etag?: string }>(rows: Rows<T>, path: string, name: string, query = "", limit = 100_000): Promise<string | undefined> {
   const listed = new Set<T>();
-  const size = Math.min(most, PAGE);
+  const size = Math.min(limit, PAGE);
   let first: string | undefined;
   let token = "";
   do {
@@ -97,14 +97,14 @@ async function list<T extends { etag?: string }>(rows: Rows<T>, path: string, na
     rows.put(found);
     first ??= page.revision;
     token = page.nextPageToken ?? "";
-  } while (token && listed.size < most);
+  } while (token && listed.size < limit);
   // Drop rows that are no longer listed. Filtered lists, such as those of operations, only add rows.
-  if (!query) rows.keep((row) => listed.has(row) || older(first, row.etag));
+  if (!query) rows.retain((row) => listed.has(row) || older(first, row.etag));
   rows.finish(Boolean(token));
   return first;
 }
 
-function take(event: Event): void {
+function applyEvent(event: Event): void {
   for (const change of event.changes ?? []) {
     store(change);
     // A migration's leftovers are freed when its operation ends.
@@ -119,7 +119,7 @@ function store(change: Change): void {
   if (change.vm) vms.put([change.vm]);
   else if (change.host) storeHost(change.host);
   else if (change.alert) alerts.put([change.alert]);
-  else if (change.operation) remember(change.operation);
+  else if (change.operation) storeOperation(change.operation);
   else if (change.deleted && change.kind === "vm") vms.remove(id);
   else if (change.deleted && change.kind === "host") hosts.remove(id);
   else if (change.deleted && change.kind === "alert") alerts.remove(id);
@@ -136,23 +136,23 @@ function storeHost(host: Host): void {
 
 /** Whether hosts' allocations may have changed since the last listing. They follow from VMs and volumes, without host events. */
 let outdated = false;
-const FULL_MS = 5000;
+const ALLOCATION_POLL_MS = 5000;
 /** Limits each tab to fetching 20 hosts a second on average. */
-const HOST_MS = 50;
+const POLL_MS_PER_HOST = 50;
 
 /** Returns the hosts, and keeps their allocations current by polling. */
-export function useFullHosts(): Host[] {
+export function useHostsWithAllocation(): Host[] {
   const all = useRows(hosts);
-  const pause = Math.max(FULL_MS, all.length * HOST_MS);
+  const interval = Math.max(ALLOCATION_POLL_MS, all.length * POLL_MS_PER_HOST);
   useEffect(() => {
-    void weighHosts();
-    const clock = setInterval(weighHosts, pause);
+    void refreshAllocations();
+    const clock = setInterval(refreshAllocations, interval);
     return () => clearInterval(clock);
-  }, [pause]);
+  }, [interval]);
   return all;
 }
 
-async function weighHosts(): Promise<void> {
+async function refreshAllocations(): Promise<void> {
   if (!outdated || document.hidden || session.get()?.project) return;
   outdated = false;
   const now = new Rows(hostId);
@@ -161,10 +161,10 @@ async function weighHosts(): Promise<void> {
   hosts.put(now.list().filter((host) => host.etag === hosts.get(hostId(host))?.etag));
 }
 
-function remember(operation: Operation): void {
+function storeOperation(operation: Operation): void {
   operations.put([operation]);
   if (operations.size < 2 * ENDED_MAX) return;
   const ended = operations.list().filter((row) => row.done).sort((a, b) => ((a.endedAt ?? "") < (b.endedAt ?? "") ? 1 : -1));
   const kept = new Set(ended.slice(0, ENDED_MAX));
-  operations.keep((row) => !row.done || row.status === "stuck" || kept.has(row));
+  operations.retain((row) => !row.done || row.status === "stuck" || kept.has(row));
 }

@@ -2,7 +2,7 @@
 import { Source, useSources } from "./cell";
 
 /** Shortest interval between notifications, because each one re-sorts tables with thousands of rows. */
-const CALM_MS = 250;
+const MIN_INTERVAL_MS = 250;
 
 interface Row {
   etag?: string;
@@ -19,10 +19,10 @@ export class Rows<T extends Row> extends Source {
   /** Whether the first listing has finished, so that an empty table means that there are no objects. */
   complete = false;
   /** Whether the cluster has more rows than are kept here. */
-  cut = false;
+  truncated = false;
 
   private timer: ReturnType<typeof setTimeout> | undefined;
-  private told = 0;
+  private notifiedAt = 0;
 
   constructor(private id: (row: T) => string) {
     super();
@@ -54,14 +54,14 @@ export class Rows<T extends Row> extends Source {
     if (this.byId.delete(id)) this.changed();
   }
 
-  keep(test: (row: T) => boolean): void {
+  retain(test: (row: T) => boolean): void {
     for (const [id, row] of this.byId) if (!test(row)) this.byId.delete(id);
     this.changed();
   }
 
-  finish(cut: boolean): void {
+  finish(truncated: boolean): void {
     this.complete = true;
-    this.cut = cut;
+    this.truncated = truncated;
     this.changed();
   }
 
@@ -69,9 +69,9 @@ export class Rows<T extends Row> extends Source {
     this.listed = undefined;
     this.timer ??= setTimeout(() => {
       this.timer = undefined;
-      this.told = Date.now();
-      this.tell();
-    }, Math.max(0, this.told + CALM_MS - Date.now()));
+      this.notifiedAt = Date.now();
+      this.notify();
+    }, Math.max(0, this.notifiedAt + MIN_INTERVAL_MS - Date.now()));
   }
 }
 

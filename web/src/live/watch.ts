@@ -1,20 +1,20 @@
 // Watches events, and resumes from the last revision after a lost connection.
-import { Refusal, renewal, seen, stream } from "../api/call";
+import { ApiError, renewal, lastSeen, stream } from "../api/call";
 import type { Event, WatchResponse } from "../api/schema";
-import { askNow, hear } from "./known";
+import { pollNow, markStreamAlive } from "./freshness";
 
 /** The cluster sends a bookmark every 5 s, so after this silence the node counts as unreachable. */
-const SILENCE_MS = 12_000;
+const IDLE_TIMEOUT_MS = 12_000;
 /** How long a hidden tab keeps watching. */
-const HIDDEN_MS = 60_000;
+const HIDDEN_TIMEOUT_MS = 60_000;
 
 /** Watches for as long as the page is open. Calls `relist` when missed events are no longer available. */
 export async function watch(onEvent: (event: Event) => void, relist: () => Promise<void>): Promise<void> {
   for (let failures = 0; ; ) {
     if (document.hidden) {
-      await shown();
+      await untilVisible();
       // The watch was off on purpose, so do not count that time as silence.
-      hear();
+      markStreamAlive();
     }
     const error = await follow((event) => {
       // Only a message resets the backoff: a connection to a hung node can last long too.
@@ -22,36 +22,36 @@ export async function watch(onEvent: (event: Event) => void, relist: () => Promi
       if (event) onEvent(event);
     }).catch((reason: unknown) => reason);
     if (document.hidden) continue;
-    askNow();
-    if (error instanceof Refusal && error.status === 401) await renewal.ask();
-    else if (error instanceof Refusal && error.status >= 400 && error.status < 500) await relist().catch(() => undefined);
+    pollNow();
+    if (error instanceof ApiError && error.status === 401) await renewal.ask();
+    else if (error instanceof ApiError && error.status >= 400 && error.status < 500) await relist().catch(() => undefined);
     failures = Math.min(failures + 1, 6);
     await new Promise((wake) => setTimeout(wake, 100 * 2 ** failures * (0.5 + Math.random())));
   }
 }
 
-/** Calls `tell` for each message, without an event for a bookmark. */
-async function follow(tell: (event?: Event) => void): Promise<void> {
+/** Calls `onMessage` for each message, without an event for a bookmark. */
+async function follow(onMessage: (event?: Event) => void): Promise<void> {
   const end = new AbortController();
-  let silence = setTimeout(() => end.abort(), SILENCE_MS);
+  let idleTimer = setTimeout(() => end.abort(), IDLE_TIMEOUT_MS);
   let hidden: ReturnType<typeof setTimeout> | undefined;
-  const look = () => {
+  const onVisibilityChange = () => {
     clearTimeout(hidden);
-    if (document.hidden) hidden = setTimeout(() => end.abort(), HIDDEN_MS);
+    if (document.hidden) hidden = setTimeout(() => end.abort(), HIDDEN_TIMEOUT_MS);
   };
-  document.addEventListener("visibilitychange", look, { signal: end.signal });
-  look();
+  document.addEventListener("visibilitychange", onVisibilityChange, { signal: end.signal });
+  onVisibilityChange();
   try {
-    const body = await stream(`/v1/events:watch?sinceRevision=${seen.revision}`, end.signal);
+    const body = await stream(`/v1/events:watch?sinceRevision=${lastSeen.revision}`, end.signal);
     for await (const { event, bookmark } of messages(body)) {
-      hear();
-      clearTimeout(silence);
-      silence = setTimeout(() => end.abort(), SILENCE_MS);
-      tell(event);
-      seen.revision = event?.revision ?? bookmark ?? seen.revision;
+      markStreamAlive();
+      clearTimeout(idleTimer);
+      idleTimer = setTimeout(() => end.abort(), IDLE_TIMEOUT_MS);
+      onMessage(event);
+      lastSeen.revision = event?.revision ?? bookmark ?? lastSeen.revision;
     }
   } finally {
-    clearTimeout(silence);
+    clearTimeout(idleTimer);
     clearTimeout(hidden);
     end.abort();
   }
@@ -71,14 +71,14 @@ async function* messages(body: ReadableStream<Uint8Array>): AsyncGenerator<Watch
   }
 }
 
-function shown(): Promise<void> {
+function untilVisible(): Promise<void> {
   if (!document.hidden) return Promise.resolve();
   return new Promise((wake) => {
-    const look = () => {
+    const onVisibilityChange = () => {
       if (document.hidden) return;
-      document.removeEventListener("visibilitychange", look);
+      document.removeEventListener("visibilitychange", onVisibilityChange);
       wake();
     };
-    document.addEventListener("visibilitychange", look);
+    document.addEventListener("visibilitychange", onVisibilityChange);
   });
 }

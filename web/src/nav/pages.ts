@@ -14,19 +14,19 @@ export interface Page {
 }
 
 /** A navigation entry. Its label is in `text.pages`, and `g` followed by its key opens it. */
-export interface Spot {
+export interface NavEntry {
   id: string;
   path: string;
   key?: string;
   /** Whether only credentials for the whole cluster may see it. */
-  whole?: boolean;
+  clusterWide?: boolean;
 }
 
-export const SPOTS: Spot[][] = [
+export const NAV_ENTRIES: NavEntry[][] = [
   [
     { id: "overview", path: "/", key: "o" },
     { id: "vms", path: "/vms", key: "v" },
-    { id: "hosts", path: "/hosts", key: "h", whole: true },
+    { id: "hosts", path: "/hosts", key: "h", clusterWide: true },
   ],
   [
     { id: "operations", path: "/operations", key: "p" },
@@ -36,19 +36,19 @@ export const SPOTS: Spot[][] = [
   [
     { id: "images", path: "/images", key: "i" },
     { id: "volumes", path: "/volumes", key: "d" },
-    { id: "pools", path: "/pools", whole: true },
-    { id: "providers", path: "/providers", key: "r", whole: true },
-    { id: "policies", path: "/policies", whole: true },
+    { id: "pools", path: "/pools", clusterWide: true },
+    { id: "providers", path: "/providers", key: "r", clusterWide: true },
+    { id: "policies", path: "/policies", clusterWide: true },
   ],
   [
     { id: "projects", path: "/projects", key: "j" },
     { id: "access", path: "/access", key: "c" },
-    { id: "settings", path: "/settings", key: "s", whole: true },
+    { id: "settings", path: "/settings", key: "s", clusterWide: true },
   ],
 ];
 
 /** The navigation entries that the credential may see. */
-export const spots = () => SPOTS.map((group) => group.filter(({ whole }) => !whole || !session.get()?.project)).filter((group) => group.length);
+export const navEntries = () => NAV_ENTRIES.map((group) => group.filter(({ clusterWide }) => !clusterWide || !session.get()?.project)).filter((group) => group.length);
 
 /** Finds the page for a path, and the values of its `*` segments. */
 export function find(pages: Page[], path: string): { page: Page; names: string[] } | undefined {

@@ -4,9 +4,9 @@ import { session } from "../api/session";
 import { hosts, vms } from "../live/cluster";
 import { text } from "../text";
 import { Dialog, closeDialog } from "../ui/dialog";
-import { Sign } from "../ui/state";
-import { spots } from "./pages";
-import { go, to } from "./route";
+import { StateIcon } from "../ui/state";
+import { navEntries } from "./pages";
+import { navigate, urlPath } from "./route";
 
 interface Hit {
   name: string;
@@ -18,26 +18,26 @@ interface Hit {
 const HITS_MAX = 12;
 
 function targets(): Hit[] {
-  const pages = spots().flat().map(({ id, path }) => ({ name: text.pages[id] ?? id, about: text.palette.page, address: path }));
+  const pages = navEntries().flat().map(({ id, path }) => ({ name: text.pages[id] ?? id, about: text.palette.page, address: path }));
   const parts = ["nodes", "secrets"].map((id) => ({ name: text.pages[id] ?? id, about: text.palette.page, address: `/settings/${id}` }));
-  const deeds = [{ name: text.create.title, about: text.palette.page, address: "/vms/new" }, ...(session.get()?.project ? [] : parts)];
-  const machines = hosts.list().map((host) => ({ name: host.name ?? "", about: text.palette.host, address: to`/hosts/${host.name}`, state: host.status }));
-  const guests = vms.list().map((vm) => ({ name: vm.name ?? "", about: text.palette.vm(vm.project), address: to`/vms/${vm.project}/${vm.name}`, state: vm.phase }));
-  return [...pages, ...deeds, ...machines, ...guests];
+  const otherPages = [{ name: text.create.title, about: text.palette.page, address: "/vms/new" }, ...(session.get()?.project ? [] : parts)];
+  const machines = hosts.list().map((host) => ({ name: host.name ?? "", about: text.palette.host, address: urlPath`/hosts/${host.name}`, state: host.status }));
+  const guests = vms.list().map((vm) => ({ name: vm.name ?? "", about: text.palette.vm(vm.project), address: urlPath`/vms/${vm.project}/${vm.name}`, state: vm.phase }));
+  return [...pages, ...otherPages, ...machines, ...guests];
 }
 
 /** Finds names that contain the input. Prefix matches come first. */
 function search(all: Hit[], typed: string): Hit[] {
   const part = typed.trim().toLowerCase();
   const first: Hit[] = [];
-  const then: Hit[] = [];
+  const others: Hit[] = [];
   for (const hit of all) {
     const at = hit.name.toLowerCase().indexOf(part);
     if (at === 0) first.push(hit);
-    else if (at > 0) then.push(hit);
+    else if (at > 0) others.push(hit);
     if (first.length >= HITS_MAX) break;
   }
-  return [...first, ...then].slice(0, HITS_MAX);
+  return [...first, ...others].slice(0, HITS_MAX);
 }
 
 export function Palette() {
@@ -48,7 +48,7 @@ export function Palette() {
   const open = (hit?: Hit) => {
     if (!hit) return;
     closeDialog();
-    go(hit.address);
+    navigate(hit.address);
   };
   const press = (event: KeyboardEvent) => {
     const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
@@ -77,7 +77,7 @@ export function Palette() {
       <ul id="hits" role="listbox" aria-label={text.palette.title} class="hits">
         {hits.map((hit, index) => (
           <li key={hit.address} id={`hit-${index}`} role="option" aria-selected={index === at} onClick={() => open(hit)}>
-            {hit.state ? <Sign state={hit.state} /> : <span class="sign" />}
+            {hit.state ? <StateIcon state={hit.state} /> : <span class="sign" />}
             <span>{hit.name}</span>
             <small>{hit.about}</small>
           </li>
@@ -92,7 +92,7 @@ export function Help() {
   return (
     <Dialog title={text.keys.title} onClose={closeDialog}>
       <dl class="keys">
-        {[...text.keys.all, ...spots().flat().flatMap(({ id, key }) => (key ? [[`g ${key}`, text.pages[id] ?? id] as const] : []))].map(([keys, what]) => (
+        {[...text.keys.all, ...navEntries().flat().flatMap(({ id, key }) => (key ? [[`g ${key}`, text.pages[id] ?? id] as const] : []))].map(([keys, what]) => (
           <div key={keys}>
             <dt>
               {keys.split(" ").map((key) => (

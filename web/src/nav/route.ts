@@ -1,34 +1,34 @@
 // Routing: the URL's path selects the page, and its query holds the page's state.
 import { Cell, useCell } from "../live/cell";
 
-export interface Place {
+export interface Route {
   path: string;
   query: URLSearchParams;
 }
 
-const read = (): Place => ({ path: decodePath(location.pathname), query: new URLSearchParams(location.search) });
+const read = (): Route => ({ path: decodePath(location.pathname), query: new URLSearchParams(location.search) });
 const decodePath = (path: string) => path.replace(/\/+$/, "") || "/";
 
-export const place = new Cell<Place>(read());
+export const route = new Cell<Route>(read());
 const scrolled = new Map<string, number>();
 const key = () => (history.state as { key?: string } | null)?.key ?? "";
 const scroller = () => document.querySelector("main");
 
 /** A template tag that builds a path and URL-encodes each value. */
-export function to(strings: TemplateStringsArray, ...names: (string | undefined)[]): string {
+export function urlPath(strings: TemplateStringsArray, ...names: (string | undefined)[]): string {
   return strings.reduce((path, part, index) => path + encodeURIComponent(names[index - 1] ?? "") + part);
 }
 
-export function go(address: string): void {
+export function navigate(address: string): void {
   scrolled.set(key(), scroller()?.scrollTop ?? 0);
   history.pushState({ key: String(Date.now()) }, "", address);
-  const before = place.get().path;
-  place.set(read());
-  if (place.get().path !== before) settle(0);
+  const before = route.get().path;
+  route.set(read());
+  if (route.get().path !== before) restoreView(0);
 }
 
 /** Restores the scroll position, and focuses the heading for screen readers. */
-function settle(top: number): void {
+function restoreView(top: number): void {
   requestAnimationFrame(() =>
     requestAnimationFrame(() => {
       scroller()?.scrollTo(0, top);
@@ -43,11 +43,11 @@ export function setQuery(values: Record<string, string>): void {
   for (const [name, value] of Object.entries(values)) value ? query.set(name, value) : query.delete(name);
   const text = query.toString();
   history.replaceState(history.state, "", location.pathname + (text && `?${text}`));
-  place.set(read());
+  route.set(read());
 }
 
 export function useQuery(name: string): string {
-  return useCell(place).query.get(name) ?? "";
+  return useCell(route).query.get(name) ?? "";
 }
 
 /** Handles clicks on internal links and history navigation without reloading the document. */
@@ -58,10 +58,10 @@ export function followLinks(): void {
     if (!anchor || other || event.defaultPrevented || anchor.target || anchor.hasAttribute("download")) return;
     if (anchor.origin !== location.origin || anchor.getAttribute("href")?.startsWith("#")) return;
     event.preventDefault();
-    go(anchor.pathname + anchor.search);
+    navigate(anchor.pathname + anchor.search);
   });
   addEventListener("popstate", () => {
-    place.set(read());
-    settle(scrolled.get(key()) ?? 0);
+    route.set(read());
+    restoreView(scrolled.get(key()) ?? 0);
   });
 }

@@ -1,10 +1,10 @@
 // Sign-in through an identity provider or with a credential: a page at first, and a dialog when a session has ended.
 import { useEffect, useState } from "preact/hooks";
-import { Refusal } from "../api/call";
-import { issuers, leaveFor, lookAgain, signIn, spent, turnedAway } from "../api/session";
+import { ApiError } from "../api/call";
+import { issuers, redirectToIssuer, recheckSession, signIn, codeRejected, signInError } from "../api/session";
 import { useCell } from "../live/cell";
 import { text } from "../text";
-import { problem } from "../ui/problem";
+import { errorMessage } from "../ui/errors";
 import { Dialog } from "../ui/dialog";
 import { Field } from "../ui/field";
 
@@ -15,29 +15,29 @@ function useIssuers(): string[] {
   return names;
 }
 
-const Wrong = ({ error }: { error: unknown }) =>
+const ErrorMessage = ({ error }: { error: unknown }) =>
   error === undefined ? null : (
     <p class="wrong" role="alert">
-      {problem(error)}
+      {errorMessage(error)}
     </p>
   );
 
 /** A button for each identity provider. A user with roles in several projects must also choose a project. */
 function Providers({ names }: { names: string[] }) {
-  const refused = useCell(turnedAway);
+  const failure = useCell(signInError);
   const [project, setProject] = useState("");
   const [busy, setBusy] = useState(false);
   const leave = async (name: string) => {
     setBusy(true);
-    await leaveFor(name, project.trim()).catch((error) => {
-      turnedAway.set(error);
+    await redirectToIssuer(name, project.trim()).catch((error) => {
+      signInError.set(error);
       setBusy(false);
     });
   };
-  const asksProject = refused instanceof Refusal && "project" in refused.fields;
+  const asksProject = failure instanceof ApiError && "project" in failure.fields;
   return (
     <div class="providers">
-      <Wrong error={typeof refused === "string" ? text.signIn.refused(refused) : refused} />
+      <ErrorMessage error={typeof failure === "string" ? text.signIn.refused(failure) : failure} />
       {asksProject && <Field name="project" label={text.signIn.project} required current={project} onChange={setProject} hint={text.signIn.projectHint} />}
       {names.map((name) => (
         <button key={name} type="button" class="main" disabled={busy} onClick={() => void leave(name)}>
@@ -62,7 +62,7 @@ function Form() {
   return (
     <form onSubmit={submit}>
       <Field name="credential" label={text.signIn.credential} kind="secret" required current={bearer} onChange={setBearer} hint={text.signIn.hint} />
-      <Wrong error={error} />
+      <ErrorMessage error={error} />
       <button class="main" disabled={busy || !bearer.trim()}>
         {busy ? text.form.busy : text.signIn.verb}
       </button>
@@ -80,7 +80,7 @@ export const SignIn = () => (
   <main class="sign-in">
     <img src="/icon.svg" alt="" width="36" height="36" />
     <h1>{text.signIn.title}</h1>
-    {useCell(spent) && <p class="message">{text.signIn.spent}</p>}
+    {useCell(codeRejected) && <p class="message">{text.signIn.codeRejected}</p>}
     <Providers names={useIssuers()} />
     <Form />
   </main>
@@ -90,9 +90,9 @@ export const SignIn = () => (
 export function SignInAgain() {
   const names = useIssuers();
   useEffect(() => {
-    const look = () => void lookAgain();
-    addEventListener("focus", look);
-    return () => removeEventListener("focus", look);
+    const onFocus = () => void recheckSession();
+    addEventListener("focus", onFocus);
+    return () => removeEventListener("focus", onFocus);
   }, []);
   return (
     <Dialog title={text.signIn.again}>

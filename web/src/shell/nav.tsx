@@ -2,19 +2,19 @@
 import { useEffect, useState } from "preact/hooks";
 import { session, signOut } from "../api/session";
 import { useCell } from "../live/cell";
-import { cluster } from "../live/known";
+import { cluster } from "../live/freshness";
 import { Palette } from "../nav/palette";
-import { spots } from "../nav/pages";
-import { place } from "../nav/route";
+import { navEntries } from "../nav/pages";
+import { route } from "../nav/route";
 import { text } from "../text";
-import { useFound } from "../pages/overview/found";
+import { useProblems } from "../pages/overview/use-problems";
 import { openDialog } from "../ui/dialog";
-import { wanting } from "../ui/heading";
+import { problemCount } from "../ui/heading";
 
 export function Nav() {
-  const { path } = useCell(place);
+  const { path } = useCell(route);
   const [open, setOpen] = useState(false);
-  const here = (spot: string) => (spot === "/" ? path === "/" : path === spot || path.startsWith(`${spot}/`));
+  const here = (navEntry: string) => (navEntry === "/" ? path === "/" : path === navEntry || path.startsWith(`${navEntry}/`));
   return (
     <nav class={open ? "open" : ""} aria-label={text.nav.label}>
       <header>
@@ -31,19 +31,19 @@ export function Nav() {
           {text.nav.find}
           <kbd>Ctrl K</kbd>
         </button>
-        {spots().map((group) => (
+        {navEntries().map((group) => (
           <ul key={group[0]?.id}>
-            {group.map((spot) => (
-              <li key={spot.id}>
-                <a href={spot.path} aria-current={here(spot.path) ? "page" : undefined}>
-                  {text.pages[spot.id]}
-                  {spot.id === "overview" && <Wanting />}
+            {group.map((navEntry) => (
+              <li key={navEntry.id}>
+                <a href={navEntry.path} aria-current={here(navEntry.path) ? "page" : undefined}>
+                  {text.pages[navEntry.id]}
+                  {navEntry.id === "overview" && <ProblemBadge />}
                 </a>
               </li>
             ))}
           </ul>
         ))}
-        <Who />
+        <CurrentUser />
       </div>
     </nav>
   );
@@ -52,23 +52,23 @@ export function Nav() {
 const ClusterName = () => <span>{useCell(cluster)?.name ?? "NovaCron"}</span>;
 
 /** A badge with the number of problems on the overview. */
-function Wanting() {
-  const count = useFound().problems.length;
-  useEffect(() => wanting.set(count), [count]);
+function ProblemBadge() {
+  const count = useProblems().problems.length;
+  useEffect(() => problemCount.set(count), [count]);
   return count ? (
-    <span class="badge" title={text.overview.wrong(count)}>
+    <span class="badge" title={text.overview.problemCount(count)}>
       {count}
     </span>
   ) : null;
 }
 
-function Who() {
-  const who = useCell(session);
+function CurrentUser() {
+  const user = useCell(session);
   return (
     <div class="who">
-      <span title={who?.project ? text.nav.scope(who.project) : undefined}>
-        {who?.credential}
-        <small>{who?.project ? `${who.role} · ${who.project}` : who?.role}</small>
+      <span title={user?.project ? text.nav.scope(user.project) : undefined}>
+        {user?.credential}
+        <small>{user?.project ? `${user.role} · ${user.project}` : user?.role}</small>
       </span>
       <button type="button" class="quiet small" onClick={signOut}>
         {text.nav.signOut}

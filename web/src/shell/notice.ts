@@ -14,8 +14,8 @@ export const notice = new Cell<Notice | undefined>(undefined);
 let timer: ReturnType<typeof setTimeout> | undefined;
 
 /** Shows a notice. An empty message means that no node responded. */
-export function say(what: string, operation?: string): void {
-  notice.set({ what: what || text.foot.unanswered, operation });
+export function showNotice(what: string, operation?: string): void {
+  notice.set({ what: what || text.footer.noResponse, operation });
   clearTimeout(timer);
   timer = setTimeout(() => notice.set(undefined), SHOWN_MS);
 }

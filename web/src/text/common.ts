@@ -1,9 +1,9 @@
 // Texts that many pages share.
 import { listed, n } from "./count";
 
-type Words = Record<string, string>;
+type Labels = Record<string, string>;
 
-const pages: Words = {
+const pages: Labels = {
   overview: "Overview",
   vms: "VMs",
   hosts: "Hosts",
@@ -22,7 +22,7 @@ const pages: Words = {
   secrets: "Secrets",
 };
 
-const states: Words = {
+const states: Labels = {
   underway: "running",
   rolled_back: "rolled back",
   done: "done",
@@ -35,7 +35,7 @@ const states: Words = {
   unattended: "unattended",
   on_hold: "on hold",
   refused: "refused",
-  known: "acknowledged",
+  freshness: "acknowledged",
   leader: "leader",
   voter: "voter",
   learner: "learner",
@@ -46,7 +46,7 @@ const states: Words = {
 };
 
 /** Kinds of operations. */
-const kinds: Words = {
+const kinds: Labels = {
   create: "Create",
   start: "Start",
   stop: "Stop",
@@ -69,7 +69,7 @@ const kinds: Words = {
   reset: "Reset",
 };
 
-const everywhere: [string, string][] = [
+const shortcuts: [string, string][] = [
   ["Ctrl K", "Go to any page, VM or host"],
   ["/", "Filter the table"],
   ["c", "Create, where the page has something to create"],
@@ -94,34 +94,34 @@ export const common = {
     credential: "Credential",
     hint: "The access file that you were given, or the secret in it. “novacron dashboard” signs you in without either.",
     verb: "Sign in",
-    spent: "This link was used already or is older than two minutes. Get a new one, or sign in with a credential.",
+    codeRejected: "This link was used already or is older than two minutes. Get a new one, or sign in with a credential.",
     again: "Your session has ended",
-    kept: "Sign in again to go on. What you typed is still there.",
+    kept: "Sign in again to continue. What you typed is still there.",
     at: (issuer: string) => `Sign in with ${issuer}`,
     or: "or with a credential",
-    refused: (why: string) => `The identity provider did not sign you in: ${why}`,
+    refused: (reason: string) => `The identity provider did not sign you in: ${reason}`,
     project: "Project",
     projectHint: "You have roles in several projects. Choose one, and sign in again.",
     elsewhere: "Sign in on another page, then come back",
   },
   missing: { title: "There is no such page", what: (path: string) => `${path} leads nowhere. Use the navigation, or Ctrl K.` },
-  later: { failed: "This page could not be loaded", reload: "Reload", why: "No node answered, or the cluster was upgraded while this was open." },
-  known: {
+  lazy: { failed: "This page could not be loaded", reload: "Reload", why: "No node answered, or the cluster was upgraded while this was open." },
+  freshness: {
     at: (time: string, ago: string) => `As of ${time}, ${ago}`,
     silent: "No node answers.",
-    deaf: "No events arrive.",
+    stalled: "No events arrive.",
     frozen: (names: string[]) => `Nothing can be changed: ${names.length ? `${listed(names)} ${names.length === 1 ? "is" : "are"} unreachable` : "no majority of the nodes responds"}.`,
     guests: "Guests keep running.",
     unread: "Parts of this page could not be read.",
   },
-  foot: {
+  footer: {
     live: "Live",
     connecting: "Connecting…",
     lost: "No node answers. What you see may be outdated.",
-    deaf: "No events arrive. What you see may be outdated.",
+    stalled: "No events arrive. What you see may be outdated.",
     frozen: (node: string) => `${node} answers, without a majority`,
-    unanswered: "No node has answered. Try again when the cluster is back.",
-    other: (node: string) => `Go on at ${node}`,
+    noResponse: "No node has answered. Try again when the cluster is back.",
+    other: (node: string) => `Continue at ${node}`,
     by: (node: string) => `${node} answers`,
     running: (count: number) => (count ? `${n(count)} in progress` : "Nothing in progress"),
     nothing: "No operations yet.",
@@ -135,7 +135,7 @@ export const common = {
     vm: (project = "") => `VM in ${project}`,
     none: (typed: string) => `Nothing is called “${typed}”.`,
   },
-  keys: { title: "Keys", all: everywhere },
+  keys: { title: "Keys", all: shortcuts },
   command: { label: "The same on the command line", copy: "Copy", copied: "Copied" },
   form: {
     optional: "optional",
@@ -148,11 +148,11 @@ export const common = {
     kept: "I have stored it",
     download: (file: string) => `Download ${file}`,
     confirm: (name: string) => `Type “${name}” to confirm`,
-    undecided: "Nothing can be changed without a majority of the nodes.",
+    noQuorum: "Nothing can be changed without a majority of the nodes.",
     unreachable: "No node answers. Nothing was lost: try again when the cluster is back.",
     noNumber: "must be a number",
     noTime: "must be a time such as 500ms, 20s or 5m",
-    noKey: "a line is no public key; one begins with ssh-ed25519, ssh-rsa or the like",
+    noKey: "a line is not a public key; keys begin with ssh-ed25519, ssh-rsa or the like",
     noSize: "must be a size such as 2048, 512M or 2G",
   },
   merge: {
@@ -166,7 +166,7 @@ export const common = {
     all: "Select all",
     pick: (name: string) => `Select ${name}`,
     filter: "Filter",
-    filterHelp: "Words, state:running, image:debian*, or a label as KEY=VALUE; ! before what must not be",
+    filterHelp: "Words, state:running, image:debian*, or a label as KEY=VALUE; ! negates a term",
   },
   columns: {
     name: "Name",
@@ -198,7 +198,7 @@ export const common = {
     nothing: "Nothing was measured in this period yet.",
     silent: (nodes: string[]) => `Without the values of ${nodes.join(", ")}, which did not answer.`,
   },
-  verdicts: {
+  candidates: {
     free: "In use",
     verdict: "Can it take the VM?",
     here: "the VM is here",

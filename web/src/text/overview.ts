@@ -1,28 +1,28 @@
 // Texts of the overview and its problems.
 import { listed, n, vms } from "./count";
 
-const some = (names: string[]) => (names.length > 3 ? `${names.slice(0, 3).join(", ")} and ${names.length - 3} more` : names.join(", "));
+const abbreviate = (names: string[]) => (names.length > 3 ? `${names.slice(0, 3).join(", ")} and ${names.length - 3} more` : names.join(", "));
 
 export const overview = {
   overview: {
-    looking: "Looking…",
-    well: "All is well.",
+    loading: "Looking…",
+    healthy: "All is well.",
     unknown: "Not known.",
     frozen: "Nothing can be changed.",
-    unreachable: (gone: number, all: number) => (gone ? `${gone} of ${all} nodes are unreachable` : "No majority of the nodes responds"),
+    unreachable: (unreachable: number, all: number) => (unreachable ? `${unreachable} of ${all} nodes are unreachable` : "No majority of the nodes responds"),
     guests: "guests keep running",
     from: (time: string, ago: string) => (time ? `this page is from ${time}, ${ago}` : "this page may be outdated"),
-    wrong: (count: number) => (count === 1 ? "One thing needs attention." : `${n(count)} things need attention.`),
+    problemCount: (count: number) => (count === 1 ? "One thing needs attention." : `${n(count)} things need attention.`),
     problems: "What needs attention",
-    sum: (leader: string, losable: number | undefined, ready: number, all: number) =>
+    sum: (leader: string, tolerance: number | undefined, ready: number, all: number) =>
       [
         all ? `${ready} of ${all} hosts ready` : "no hosts yet",
         leader ? `${leader} leads` : "no leader",
-        losable === undefined ? "" : losable ? `survives the loss of ${losable === 1 ? "1 node" : `${losable} nodes`}` : "no further node may fail",
+        tolerance === undefined ? "" : tolerance ? `survives the loss of ${tolerance === 1 ? "1 node" : `${tolerance} nodes`}` : "no further node may fail",
       ]
         .filter(Boolean)
         .join(" · "),
-    dealt: (count: number) => (count === 1 ? "1 more alert is acknowledged or silenced" : `${n(count)} more alerts are acknowledged or silenced`),
+    handled: (count: number) => (count === 1 ? "1 more alert is acknowledged or silenced" : `${n(count)} more alerts are acknowledged or silenced`),
     vms,
     hosts: (count: number) => (count === 1 ? "1 host" : `${n(count)} hosts`),
     hostTitle: (name: string, count: number, load: string) => `${name}: ${vms(count)}, ${load} allocated`,
@@ -36,7 +36,7 @@ export const overview = {
     of: (part: string, whole: string) => `${part} of ${whole}`,
     rented: (count: number) => (!count ? "No rented machines" : count === 1 ? "1 rented machine" : `${n(count)} rented machines`),
     month: (price: string) => `about ${price} a month`,
-    lately: "Latest operations",
+    recent: "Latest operations",
     nothing: "Nothing has happened yet.",
   },
   majority: {
@@ -48,8 +48,8 @@ export const overview = {
     never: (count: number) => (count === 1 ? "If it can never start again" : count === 2 ? "If neither can ever start again" : "If they can never start again"),
     alone: (node: string) => `${node || "The last node"} can continue alone. Changes that it never received are lost.`,
     how: "How",
-    unheard: "No majority of the nodes responds",
-    unheardAdvice: "Check that the nodes run and reach each other. Then everything continues by itself.",
+    noQuorum: "No majority of the nodes responds",
+    noQuorumAdvice: "Check that the nodes run and reach each other. Then everything continues by itself.",
   },
   problems: {
     show: "Show",
@@ -69,12 +69,12 @@ export const overview = {
     quorumAdvice: "If one more node is lost, nothing can be changed. Bring the missing nodes back, or add one.",
     host: (name: string) => `Host ${name} is lost`,
     hostAdvice: (guests: number) => `The state of ${vms(guests)} is unknown. If the machine is off, confirm it: VMs that may fail over then start elsewhere.`,
-    hostEnded: (guests: number) => `Its guests have ended. ${vms(guests)} wait for the host or for room elsewhere.`,
+    hostEnded: (guests: number) => `Its guests have ended. ${vms(guests)} wait for the host or for capacity elsewhere.`,
     pending: (count: number, name: string) => (count === 1 ? `${name} has no host` : `${n(count)} VMs have no host`),
     failed: (count: number, name: string) => (count === 1 ? `${name} has failed` : `${n(count)} VMs have failed`),
     stuck: (kind: string, name: string) => `${kind} ${name} is stuck`,
     provider: (name: string, state: string) => `Provider ${name} is ${state}`,
-    alert: (summary: string, names: string[]) => `${summary.charAt(0).toUpperCase()}${summary.slice(1)}: ${some(names)}`,
+    alert: (summary: string, names: string[]) => `${summary.charAt(0).toUpperCase()}${summary.slice(1)}: ${abbreviate(names)}`,
     alertAdvice: (rule: string) => `Alert ${rule}`,
   },
 };

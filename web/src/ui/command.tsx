@@ -7,15 +7,15 @@ import { text } from "../text";
 type Option = string | number | boolean | string[] | null | undefined;
 
 /** Quotes a value for the shell. An empty value becomes the placeholder `NAME`. */
-const word = (value = "") => (!value ? "NAME" : /^[\w@%+=:,./-]+$/.test(value) ? value : `'${value.replaceAll("'", `'\\''`)}'`);
+const shellQuote = (value = "") => (!value ? "NAME" : /^[\w@%+=:,./-]+$/.test(value) ? value : `'${value.replaceAll("'", `'\\''`)}'`);
 
 /** Writes a command; options that are empty, false or absent are left out. */
 export function novacron(verb: string, names: (string | undefined)[] = [], options: Record<string, Option> = {}): string {
-  const parts = ["novacron", verb, ...names.map(word)];
+  const parts = ["novacron", verb, ...names.map(shellQuote)];
   for (const [option, value] of Object.entries(options)) {
     for (const one of Array.isArray(value) ? value : [value]) {
       if (one === undefined || one === "" || one === false) continue;
-      parts.push(one === true ? `--${option}` : `--${option} ${one === null ? "''" : word(String(one))}`);
+      parts.push(one === true ? `--${option}` : `--${option} ${one === null ? "''" : shellQuote(String(one))}`);
     }
   }
   return parts.join(" ");
@@ -28,7 +28,7 @@ export function novacron(verb: string, names: (string | undefined)[] = [], optio
 export const inProject = (project?: string) => (project === "default" ? undefined : project);
 
 /** Adds `-A` to a list command, unless the credential is limited to one project. */
-export const everywhere = (list: string) => (session.get()?.project ? list : `${list} -A`);
+export const allProjects = (list: string) => (session.get()?.project ? list : `${list} -A`);
 
 /** A command, or with `plain` another line to be copied. */
 export function Command({ line, plain }: { line: string; plain?: boolean }) {

@@ -2,7 +2,7 @@
 import type { ComponentChildren } from "preact";
 import { useId, useLayoutEffect, useRef } from "preact/hooks";
 import { Cell, useCell } from "../live/cell";
-import { controlAt, spotOf } from "./spot";
+import { controlAt, positionOf } from "./control-position";
 
 const shown = new Cell<ComponentChildren>(null);
 
@@ -21,19 +21,19 @@ interface Props {
 export function Dialog({ title, large, onClose, children }: Props) {
   const dialog = useRef<HTMLDialogElement>(null);
   const heading = useId();
-  const gone = useRef(false);
+  const unmounted = useRef(false);
   // A layout effect, so that the next key press already goes to the dialog.
   useLayoutEffect(() => {
     const opener = document.activeElement as HTMLElement | null;
     const table = opener?.closest("table");
-    const spot = opener && spotOf(opener);
+    const position = opener && positionOf(opener);
     const own = dialog.current;
     own?.showModal();
     return () => {
-      gone.current = true;
+      unmounted.current = true;
       // Close first: while the dialog is open, the rest of the page is inert and cannot take the focus.
       own?.close();
-      const now = table && spot ? controlAt(table, spot) : opener;
+      const now = table && position ? controlAt(table, position) : opener;
       if (now?.isConnected) now.focus();
     };
   }, []);
@@ -44,7 +44,7 @@ export function Dialog({ title, large, onClose, children }: Props) {
     onClose?.();
   };
   // Browsers force a dialog to close when Esc is pressed repeatedly.
-  const closed = () => !gone.current && (onClose ? onClose() : dialog.current?.showModal());
+  const closed = () => !unmounted.current && (onClose ? onClose() : dialog.current?.showModal());
   return (
     <dialog ref={dialog} class={large ? "large" : ""} aria-labelledby={heading} onCancel={cancel} onClose={closed}>
       <h2 id={heading}>{title}</h2>

@@ -8,7 +8,7 @@ interface Draft {
   /** Only the edited fields, because other users may change the rest meanwhile. */
   typed: Values;
   set: (field: Pick<FieldSpec, "name" | "kind" | "value">, value: string) => void;
-  forget: () => void;
+  discard: () => void;
 }
 
 const stored = (key: string): Values => JSON.parse(sessionStorage.getItem(key) ?? "{}") as Values;
@@ -25,5 +25,5 @@ export function useDraft(form: string): Draft {
     setTyped(put);
     if (kind !== "secret" && kind !== "file") sessionStorage.setItem(key, JSON.stringify(put(stored(key))));
   };
-  return { typed, set, forget: () => sessionStorage.removeItem(key) };
+  return { typed, set, discard: () => sessionStorage.removeItem(key) };
 }

@@ -1,7 +1,7 @@
 // A labelled form field, with a hint and a validation error.
 import { useId } from "preact/hooks";
 import { text } from "../text";
-import { saidOfField } from "./said";
+import { formatFieldError } from "./message";
 
 export interface FieldSpec {
   name: string;
@@ -45,7 +45,7 @@ export function Field({ name, label, hint, kind = "text", options = [], value, p
       )}
       {error && (
         <p class="wrong" id={`${id}-error`}>
-          {saidOfField(error, kind)}
+          {formatFieldError(error, kind)}
         </p>
       )}
     </>

@@ -2,11 +2,11 @@
 import type { ComponentChildren } from "preact";
 import { useEffect } from "preact/hooks";
 import { Cell, useCell } from "../live/cell";
-import { cluster } from "../live/known";
-import { Deeds, Outdated } from "./outdated";
+import { cluster } from "../live/freshness";
+import { ActionGroup, Outdated } from "./outdated";
 
 /** The number of problems, shown in the tab's title. */
-export const wanting = new Cell(0);
+export const problemCount = new Cell(0);
 
 interface Props {
   title: string;
@@ -14,12 +14,12 @@ interface Props {
   within?: [name: string, address: string];
   actions?: ComponentChildren;
   /** Whether the page shows the age of its data itself. */
-  dated?: boolean;
+  showsAge?: boolean;
   children?: ComponentChildren;
 }
 
-export function Heading({ title, within, actions, dated, children }: Props) {
-  const count = useCell(wanting);
+export function Heading({ title, within, actions, showsAge, children }: Props) {
+  const count = useCell(problemCount);
   const name = useCell(cluster)?.name;
   useEffect(() => {
     document.title = `${count ? `(${count}) ` : ""}${title} · ${name ?? "NovaCron"}`;
@@ -36,9 +36,9 @@ export function Heading({ title, within, actions, dated, children }: Props) {
           <h1 tabIndex={-1}>{title}</h1>
           {children && <div class="about">{children}</div>}
         </div>
-        {actions && <Deeds>{actions}</Deeds>}
+        {actions && <ActionGroup>{actions}</ActionGroup>}
       </header>
-      {!dated && <Outdated />}
+      {!showsAge && <Outdated />}
     </>
   );
 }

@@ -1,5 +1,5 @@
 // A host's name. It links to the host only for cluster-wide credentials.
 import { session } from "../api/session";
-import { to } from "../nav/route";
+import { urlPath } from "../nav/route";
 
-export const HostName = ({ name }: { name?: string }) => (session.get()?.project ? <>{name}</> : <a href={to`/hosts/${name}`}>{name}</a>);
+export const HostName = ({ name }: { name?: string }) => (session.get()?.project ? <>{name}</> : <a href={urlPath`/hosts/${name}`}>{name}</a>);

@@ -1,5 +1,5 @@
 // Saves a form despite concurrent changes: after an etag mismatch it reapplies the edits to the current object.
-import { Refusal } from "../api/call";
+import { ApiError } from "../api/call";
 import { text } from "../text";
 import { type Values, filled } from "./draft";
 import type { FieldSpec } from "./field";
@@ -13,24 +13,24 @@ interface Props<T> {
   send: (row: T, values: Values) => Promise<unknown>;
 }
 
-const said = ({ options, kind, value = "" }: FieldSpec, typed = value) =>
+const displayValue = ({ options, kind, value = "" }: FieldSpec, typed = value) =>
   kind === "check" ? (typed === "true" ? text.merge.on : text.merge.off) : (options?.find(([option]) => option === typed)?.[1] ?? (typed || text.merge.nothing));
 
 /** Returns a dialog's `run` function. It fails if another change touched an edited field; running it again overwrites that. */
-export function merging<T>({ shown, read, fields, send }: Props<T>) {
+export function saveWithMerge<T>({ shown, read, fields, send }: Props<T>) {
   let base = shown;
   return async (_: Values, typed: Values): Promise<void> => {
     for (;;) {
       try {
         return void (await send(base, filled(fields(base), typed)));
       } catch (error) {
-        if (!(error instanceof Refusal) || error.reason !== "ETAG_MISMATCH") throw error;
+        if (!(error instanceof ApiError) || error.reason !== "ETAG_MISMATCH") throw error;
       }
       const now = await read();
       const before = new Map(fields(base).map(({ name, value = "" }) => [name, value]));
-      const both = fields(now).filter(({ name, value = "" }) => name in typed && value !== before.get(name) && value !== typed[name]);
+      const conflicts = fields(now).filter(({ name, value = "" }) => name in typed && value !== before.get(name) && value !== typed[name]);
       base = now;
-      if (both.length) throw new Error([...both.map((field) => text.merge.both(field.label, said(field), said(field, typed[field.name]))), text.merge.again].join(" "));
+      if (conflicts.length) throw new Error([...conflicts.map((field) => text.merge.both(field.label, displayValue(field), displayValue(field, typed[field.name]))), text.merge.again].join(" "));
     }
   };
 }

@@ -1,11 +1,11 @@
 // Blocks a click on a row that has just moved under the pointer.
 import { useLayoutEffect, useRef } from "preact/hooks";
-import { rowId } from "./spot";
+import { rowId } from "./control-position";
 
 /** A user cannot notice a row and click it faster than this. */
-const NOTICED_MS = 250;
+const REACTION_MS = 250;
 
-interface Place {
+interface Slot {
   id: string;
   /** When this row replaced another one here, by `performance.now()`. */
   since: number;
@@ -13,14 +13,14 @@ interface Place {
 
 /** Takes the visible rows' ids and a key for scroll position, order and filter. Moves that the user caused block no clicks. */
 export function useRowGuard(ids: string[], view: string) {
-  const places = useRef<Place[]>([]);
+  const slots = useRef<Slot[]>([]);
   const before = useRef(view);
   const pressed = useRef<string>(undefined);
   useLayoutEffect(() => {
     const moved = before.current === view ? performance.now() : -Infinity;
-    places.current = ids.map((id, index) => {
-      const place = places.current[index];
-      return place?.id === id ? place : { id, since: place ? moved : -Infinity };
+    slots.current = ids.map((id, index) => {
+      const slot = slots.current[index];
+      return slot?.id === id ? slot : { id, since: slot ? moved : -Infinity };
     });
     before.current = view;
   });
@@ -28,10 +28,10 @@ export function useRowGuard(ids: string[], view: string) {
     onPointerDownCapture: ({ target }: PointerEvent) => void (pressed.current = rowId(target)),
     onClickCapture: (event: MouseEvent) => {
       const id = rowId(event.target);
-      const place = places.current.find((place) => place.id === id);
+      const slot = slots.current.find((slot) => slot.id === id);
       // The keyboard acts on the focused element, and the focus follows its row.
       const byKey = event.detail === 0;
-      if (byKey || !place || (pressed.current === id && performance.now() - place.since > NOTICED_MS)) return;
+      if (byKey || !slot || (pressed.current === id && performance.now() - slot.since > REACTION_MS)) return;
       event.preventDefault();
       event.stopPropagation();
     },

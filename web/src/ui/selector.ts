@@ -1,5 +1,5 @@
 // Translates a table's filter to a selector for the API and the CLI, if one matches the same rows.
-import type { Part } from "../pages/vms/filter";
+import type { Term } from "../pages/vms/filter";
 
 /** For each filter field: its API name, or a function that translates a value to terms. */
 export type Names = Record<string, string | ((value: string) => string)>;
@@ -7,7 +7,7 @@ export type Names = Record<string, string | ((value: string) => string)>;
 type Row = Record<string, unknown>;
 
 /** Translates one part, if possible. Selectors have neither OR nor `*`, and search for words only in names. */
-function term({ not, field, label, values }: Part, names: Names): string | undefined {
+function term({ not, field, label, values }: Term, names: Names): string | undefined {
   const [value = ""] = values;
   if (values.length !== 1 || value.includes("*")) return undefined;
   if (label) return `labels.${label}${not ? "!=" : "="}${value}`;
@@ -25,21 +25,21 @@ function textAt(row: Row, path: string): string {
   return found === undefined || found === null ? "" : String(found);
 }
 
-function admits(row: Row, term: string): boolean {
+function matchesTerm(row: Row, term: string): boolean {
   const [, path = "", sign, value = ""] = /^([^=!:]+)(!=|=|:)(.*)$/.exec(term) ?? [];
   const text = textAt(row, path);
   return sign === ":" ? text.includes(value) : (text === value) === (sign === "=");
 }
 
 /** The terms for each part; `undefined` for a part that cannot be translated. */
-export const terms = (parts: Part[], names: Names) => parts.map((part) => term(part, names)?.split(" AND "));
+export const terms = (parts: Term[], names: Names) => parts.map((part) => term(part, names)?.split(" AND "));
 
 /** The selector that picks exactly `shown` from `all`. Empty if there is no filter; `undefined` if no selector fits. */
-export function selector<T extends object>(parts: Part[], names: Names, all: T[], shown: T[]): string | undefined {
+export function selector<T extends object>(parts: Term[], names: Names, all: T[], shown: T[]): string | undefined {
   if (!parts.length) return "";
   const found = terms(parts, names);
   if (found.includes(undefined)) return undefined;
   const flat = found.flatMap((term) => term ?? []);
-  const passes = (row: T) => flat.every((term) => admits(row as Row, term));
+  const passes = (row: T) => flat.every((term) => matchesTerm(row as Row, term));
   return shown.every(passes) && all.filter(passes).length === shown.length ? flat.join(" AND ") : undefined;
 }

@@ -5,12 +5,12 @@ import { text } from "../text";
 type Tone = "good" | "busy" | "still" | "warn" | "bad";
 type Shape = "disc" | "check" | "half" | "ring" | "square" | "bars" | "triangle" | "cross" | "lock";
 
-type Look = readonly [Tone, Shape];
+type Appearance = readonly [Tone, Shape];
 
-/** The API's states. A new one is a compile error until it is added to `KNOWN`. */
-type Known = NonNullable<Vm["phase"] | Operation["status"] | Host["status"] | Host["schedule"] | Node["role"] | Alert["state"] | Alert["severity"] | Token["status"]>;
+/** The API's states. A new one is a compile error until it is added to `API_STATES`. */
+type ApiState = NonNullable<Vm["phase"] | Operation["status"] | Host["status"] | Host["schedule"] | Node["role"] | Alert["state"] | Alert["severity"] | Token["status"]>;
 
-const KNOWN: Record<Known, Look> = {
+const API_STATES: Record<ApiState, Appearance> = {
   running: ["good", "disc"],
   pending: ["warn", "ring"],
   creating: ["busy", "half"],
@@ -50,7 +50,7 @@ const KNOWN: Record<Known, Look> = {
 };
 
 /** States that exist only in the dashboard, or that the API's schema does not list. */
-const OTHERS: Record<string, Look> = {
+const OTHER_STATES: Record<string, Appearance> = {
   underway: ["busy", "half"],
   away: ["warn", "half"],
   silent: ["bad", "triangle"],
@@ -86,11 +86,11 @@ const SHAPES: Record<Shape, preact.JSX.Element> = {
   lock: <path d="M2.5 5.5h7v5h-7zM4 5.5V4a2 2 0 0 1 4 0v1.5" />,
 };
 
-export const look = (state: string): Look => (KNOWN as Record<string, Look>)[state] ?? OTHERS[state] ?? ["still", "ring"];
+export const appearance = (state: string): Appearance => (API_STATES as Record<string, Appearance>)[state] ?? OTHER_STATES[state] ?? ["still", "ring"];
 
 /** The icon alone, for use next to the state's text. */
-export function Sign({ state }: { state: string }) {
-  const [tone, shape] = look(state);
+export function StateIcon({ state }: { state: string }) {
+  const [tone, shape] = appearance(state);
   return (
     <svg class={`sign ${tone}`} viewBox="0 0 12 12" aria-hidden="true">
       {SHAPES[shape]}
@@ -101,8 +101,8 @@ export function Sign({ state }: { state: string }) {
 export function State({ state, word }: { state?: string; word?: string }) {
   if (!state) return null;
   return (
-    <span class={`state ${look(state)[0]}`}>
-      <Sign state={state} />
+    <span class={`state ${appearance(state)[0]}`}>
+      <StateIcon state={state} />
       {word ?? text.states[state] ?? state}
     </span>
   );

@@ -3,9 +3,9 @@ import type { ComponentChildren, RefObject } from "preact";
 import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import { setQuery, useQuery } from "../nav/route";
 import { text } from "../text";
-import { Deeds } from "./outdated";
+import { ActionGroup } from "./outdated";
 import { useRowGuard } from "./row-guard";
-import { type Spot, controlAt, spotOf } from "./spot";
+import { type ControlPosition, controlAt, positionOf } from "./control-position";
 import { useWindow } from "./window";
 
 export interface Column<T> {
@@ -13,7 +13,7 @@ export interface Column<T> {
   name: string;
   cell: (row: T) => ComponentChildren;
   /** The sort key. Without it, the column cannot be sorted. */
-  by?: (row: T) => string | number;
+  sortKey?: (row: T) => string | number;
   /** Aligns the column to the right. */
   number?: boolean;
   /** Left out on narrow screens. */
@@ -37,35 +37,35 @@ interface Props<T> {
   order?: string;
   empty?: ComponentChildren;
   /** A row's accessible name; by default the first column's sort key. */
-  called?: (row: T) => string;
+  rowLabel?: (row: T) => string;
   /** Whether rows have two lines on narrow screens. */
   tall?: boolean;
   /** For a secondary table of a page: its order is not stored in the URL. */
-  minor?: boolean;
+  secondary?: boolean;
 }
 
 /** Pads numbers in names for natural order: `web-9` comes before `web-10`. */
 const natural = (key: string | number) => (typeof key === "string" ? key.replace(/\d+/g, (digits) => digits.padStart(9, "0")) : key);
-const later = <T,>(a: T, b: T) => (a < b ? -1 : a > b ? 1 : 0);
+const compare = <T,>(a: T, b: T) => (a < b ? -1 : a > b ? 1 : 0);
 
 function sorted<T>(rows: T[], columns: Column<T>[], order: string): T[] {
   const down = order.startsWith("-");
-  const by = columns.find(({ id }) => id === order.replace("-", ""))?.by;
-  if (!by) return rows;
-  const keys = rows.map((row) => ({ row, key: natural(by(row)) }));
-  keys.sort((a, b) => (down ? later(b.key, a.key) : later(a.key, b.key)));
+  const sortKey = columns.find(({ id }) => id === order.replace("-", ""))?.sortKey;
+  if (!sortKey) return rows;
+  const keys = rows.map((row) => ({ row, key: natural(sortKey(row)) }));
+  keys.sort((a, b) => (down ? compare(b.key, a.key) : compare(a.key, b.key)));
   return keys.map(({ row }) => row);
 }
 
-export function Table<T>({ name, columns, rows, id, selection, order = "", empty, tall, minor, called = (row) => String(columns[0]?.by?.(row) ?? "") }: Props<T>) {
+export function Table<T>({ name, columns, rows, id, selection, order = "", empty, tall, secondary, rowLabel = (row) => String(columns[0]?.sortKey?.(row) ?? "") }: Props<T>) {
   const [own, setOwn] = useState("");
-  const addressed = useQuery("order");
-  const asked = minor ? own : addressed;
-  const sort = (order: string) => (minor ? setOwn(order) : setQuery({ order }));
-  const current = columns.some((column) => column.id === asked.replace("-", "")) ? asked : order;
+  const urlOrder = useQuery("order");
+  const requested = secondary ? own : urlOrder;
+  const sort = (order: string) => (secondary ? setOwn(order) : setQuery({ order }));
+  const current = columns.some((column) => column.id === requested.replace("-", "")) ? requested : order;
   const ordered = useMemo(() => sorted(rows, columns, current), [rows, current]);
   const table = useRef<HTMLTableElement>(null);
-  const [first, end, most, rowPx] = useWindow(table, ordered.length);
+  const [first, end, poolSize, rowPx] = useWindow(table, ordered.length);
   const shown = ordered.slice(first, end);
   const guard = useRowGuard(shown.map(id), `${first} ${current} ${location.search}`);
   const onFocusIn = useFocusedRow(table);
@@ -91,7 +91,7 @@ export function Table<T>({ name, columns, rows, id, selection, order = "", empty
   const width = (column: Column<T>, narrow = false) => `${(100 * part(column, narrow)) / columns.reduce((sum, other) => sum + part(other, narrow), 0)}%`;
   const space = (count: number) => count > 0 && <tr aria-hidden="true" style={{ height: `${count * rowPx}px` }} />;
   return (
-    <table ref={table} class={`rows ${tall ? "tall" : ""}`} tabIndex={-1} aria-label={name} aria-rowcount={rows.length + 1} onKeyDown={walk} onFocusIn={onFocusIn}>
+    <table ref={table} class={`rows ${tall ? "tall" : ""}`} tabIndex={-1} aria-label={name} aria-rowcount={rows.length + 1} onKeyDown={moveFocus} onFocusIn={onFocusIn}>
       <colgroup>
         {selection && <col class="pick" />}
         {columns.map((column) => (
@@ -122,15 +122,15 @@ export function Table<T>({ name, columns, rows, id, selection, order = "", empty
           const chosen = selection?.chosen.has(key);
           return (
             // The key reuses the elements of rows that scroll out of view, which halves the rendering work.
-            <tr key={(first + index) % most} data-row={key} class={chosen ? "chosen" : ""} aria-rowindex={first + index + 2}>
+            <tr key={(first + index) % poolSize} data-row={key} class={chosen ? "chosen" : ""} aria-rowindex={first + index + 2}>
               {selection && (
                 <td class="pick">
-                  <input type="checkbox" aria-label={text.table.pick(called(row))} checked={chosen} onClick={(event) => toggle(first + index, event)} />
+                  <input type="checkbox" aria-label={text.table.pick(rowLabel(row))} checked={chosen} onClick={(event) => toggle(first + index, event)} />
                 </td>
               )}
               {columns.map((column) => (
                 <td key={column.id} class={`${column.number ? "number" : ""} ${column.wide ? "wide" : ""} ${column.id === "actions" ? "deeds" : ""}`}>
-                  {column.id === "actions" ? <Deeds class="of-row" label={called(row)}>{column.cell(row)}</Deeds> : column.cell(row)}
+                  {column.id === "actions" ? <ActionGroup class="of-row" label={rowLabel(row)}>{column.cell(row)}</ActionGroup> : column.cell(row)}
                 </td>
               ))}
             </tr>
@@ -144,15 +144,15 @@ export function Table<T>({ name, columns, rows, id, selection, order = "", empty
 
 /** Keeps the focus on the row that has it. While it is out of view, the table itself has the focus. */
 function useFocusedRow(table: RefObject<HTMLTableElement | null>): (event: FocusEvent) => void {
-  const focused = useRef<Spot>(undefined);
+  const focused = useRef<ControlPosition>(undefined);
   useLayoutEffect(() => {
-    const [own, spot, active] = [table.current, focused.current, document.activeElement];
-    if (!own || !spot || !own.contains(active)) return;
-    const right = controlAt(own, spot) ?? own;
+    const [own, position, active] = [table.current, focused.current, document.activeElement];
+    if (!own || !position || !own.contains(active)) return;
+    const right = controlAt(own, position) ?? own;
     if (right !== active) right.focus({ preventScroll: true });
   });
   return ({ target }) => {
-    if (target !== table.current) focused.current = spotOf(target as Element);
+    if (target !== table.current) focused.current = positionOf(target as Element);
   };
 }
 
@@ -167,7 +167,7 @@ function Heading<T>({ column, order, sort }: { column: Column<T>; order: string;
       </th>
     );
   }
-  if (!column.by) return <th class={style}>{column.name}</th>;
+  if (!column.sortKey) return <th class={style}>{column.name}</th>;
   return (
     <th class={style} aria-sort={on ? (down ? "descending" : "ascending") : undefined}>
       <button type="button" onClick={() => sort(on && !down ? `-${column.id}` : column.id)}>
@@ -183,7 +183,7 @@ function Heading<T>({ column, order, sort }: { column: Column<T>; order: string;
 }
 
 /** Moves the focus to the same column of the next or previous row on an arrow key. */
-function walk(event: KeyboardEvent): void {
+function moveFocus(event: KeyboardEvent): void {
   const step = { ArrowDown: "nextElementSibling", ArrowUp: "previousElementSibling" }[event.key] as "nextElementSibling" | undefined;
   const cell = (event.target as Element).closest("td");
   const row = cell?.parentElement?.[step ?? "nextElementSibling"];

@@ -14,7 +14,7 @@ const clock = new Intl.DateTimeFormat(undefined, { month: "short", day: "numeric
 export const now = new Cell(Date.now());
 setInterval(() => now.set(Date.now()), 5000);
 /** Whether times are shown as absolute instead of relative. The key `t` toggles it. */
-export const exactly = new Cell(false);
+export const showExactTimes = new Cell(false);
 
 /** Tolerated clock skew, so that a recent event is not shown as in the future. */
 const SKEW_S = 10;
@@ -33,20 +33,20 @@ export function clockTime(ms: number): string {
   return at.toLocaleString(undefined, { hour: "2-digit", minute: "2-digit", ...(today ? {} : { month: "short", day: "numeric" }) });
 }
 
-export const moment = (at: string) => exact.format(new Date(at));
+export const exactTime = (at: string) => exact.format(new Date(at));
 
 export function Time({ at }: { at?: string }) {
-  useSources(now, exactly);
+  useSources(now, showExactTimes);
   if (!at) return null;
   return (
-    <time dateTime={at} title={moment(at)}>
-      {exactly.get() ? clock.format(new Date(at)) : ago(at)}
+    <time dateTime={at} title={exactTime(at)}>
+      {showExactTimes.get() ? clock.format(new Date(at)) : ago(at)}
     </time>
   );
 }
 
 /** Formats a duration: `3.2 s`, `4 min 10 s`, `2 h 5 min`. */
-export function span(ms: number): string {
+export function formatDuration(ms: number): string {
   const seconds = Math.max(0, ms / 1000);
   if (seconds < 1) return `${Math.round(ms)} ms`;
   if (seconds < 60) return `${seconds < 10 ? seconds.toFixed(1) : Math.round(seconds)} s`;
@@ -60,7 +60,7 @@ export function span(ms: number): string {
 const TYPED_MS: [unit: string, ms: number][] = [["d", 86_400_000], ["h", 3_600_000], ["m", 60_000], ["s", 1000], ["ms", 1]];
 
 /** Formats a duration for an input field: `20s`, `5m`. */
-export function typedTime(ms: number): string {
+export function durationInput(ms: number): string {
   const [unit, size] = TYPED_MS.find(([, size]) => ms >= size && ms % size === 0) ?? ["ms", 1];
   return `${ms / size}${unit}`;
 }

@@ -12,7 +12,7 @@ function prices(currency?: string) {
   };
 }
 let price = prices();
-export const priceIn = (currency?: string) => void (price = prices(currency));
+export const setPriceCurrency = (currency?: string) => void (price = prices(currency));
 
 const SIZES = ["B", "KiB", "MiB", "GiB", "TiB", "PiB"];
 export const HOURS_PER_MONTH = 730;
@@ -34,7 +34,7 @@ export const perHour = (micros: number | string = 0) => `${price.hour.format(Num
 export const perMonth = (micros: number | string = 0) => price.month.format((Number(micros) / 1e6) * HOURS_PER_MONTH);
 
 /** Formats a size for an input field. */
-export const typed = (mib: number | string = 0) => (Number(mib) % 1024 ? `${mib}M` : `${Number(mib) / 1024}G`);
+export const sizeInput = (mib: number | string = 0) => (Number(mib) % 1024 ? `${mib}M` : `${Number(mib) / 1024}G`);
 
 /** Parses a typed size such as `2048`, `2G` or `1.5 TiB`. Plain numbers are MiB, as for the CLI. */
 export function toMib(text: string): number {

@@ -1,12 +1,12 @@
-// A person and a real guest, which is created, typed at, looked at, moved, rolled back, stopped and deleted in the browser.
+// Creates, uses, migrates, rolls back, stops and deletes a real guest in the browser.
 // NOVACRON_ACCESS names the access file of a cluster with two hypervisors, and GUEST_DISK a disk with a shell on its console.
 import { after, before, test } from "node:test";
 import { access } from "../../dev/cluster.mjs";
 import { open } from "../browser.mjs";
 import { isOnScreen } from "./screen.mjs";
 
-/** Without KVM a guest takes its time. */
-const PATIENCE_MS = 120_000;
+/** Guests are slow without KVM. */
+const TIMEOUT_MS = 120_000;
 const LINES = ["typed at the console, seen on the screen", "and the same again on the other host"];
 
 let browser;
@@ -16,7 +16,7 @@ before(async () => {
   const file = process.env.NOVACRON_ACCESS;
   browser = await open({ file, ...(await access(file)), end: async () => undefined });
   page = await browser.visit("/images");
-  page.context().setDefaultTimeout(PATIENCE_MS);
+  page.context().setDefaultTimeout(TIMEOUT_MS);
 });
 after(() => browser?.end());
 
@@ -24,7 +24,7 @@ const state = (word) => page.locator(".about").getByText(word, { exact: true }).
 const part = (name) => page.getByRole("link", { name, exact: true }).click();
 const guest = () => page.frameLocator("iframe.guest");
 
-/** Clicks a button, fills in the form that it opens, and sends that. */
+/** Clicks a button, then fills in and submits its form. */
 async function act(name, fields = {}) {
   await page.locator("main").getByRole("button", { name, exact: true }).click();
   const dialog = page.getByRole("dialog");
@@ -33,29 +33,29 @@ async function act(name, fields = {}) {
   await dialog.waitFor({ state: "detached" });
 }
 
-/** Follows what was asked to its end, and comes back. */
+/** Opens the requested operation, waits until it ends, and navigates back. */
 async function finish() {
   await page.getByRole("status").getByRole("link").click();
   await state("done");
   await page.goBack();
 }
 
-/** Opens the console of a guest that boots, and returns when it has. */
+/** Opens the console, and waits until the guest has booted. */
 async function boot() {
   await part("Console");
   await guest().getByText("GUEST-UP").first().waitFor();
 }
 
-/** Types a command at the open console, and waits for this answer. The command must not contain it. */
-async function type(command, answer) {
+/** Types a command at the open console, and waits for this output. The command must not contain it. */
+async function type(command, response) {
   await guest().getByText("Connected").waitFor();
   await guest().locator(".shown").click();
   await page.keyboard.type(`${command}\n`);
-  await guest().getByText(answer).first().waitFor();
+  await guest().getByText(response).first().waitFor();
 }
 
-/** Has the guest write a line to its screen, and looks for it there. */
-async function look(line) {
+/** Makes the guest write a line to its screen, and checks that it appears. */
+async function checkScreen(line) {
   await type(`echo "${line}" >/dev/tty1; echo written $((${line.length}))`, `written ${line.length}`);
   await part("Screen");
   await guest().getByText("Connected").waitFor();
@@ -81,7 +81,7 @@ test("a real guest is used in the browser from its creation to its end", async (
   await state("running");
 
   await boot();
-  await look(LINES[0]);
+  await checkScreen(LINES[0]);
   await part("Console");
   await type("mke2fs /dev/vdb >/dev/null 2>&1; mount /dev/vdb /mnt; echo $((6 * 7)) >/mnt/note; sync; echo first $(cat /mnt/note)", "first 42");
 
@@ -90,10 +90,10 @@ test("a real guest is used in the browser from its creation to its end", async (
   const connected = page.waitForEvent("websocket");
   await act("Migrate");
   await host(new RegExp(`^h[^${home[1]}]$`)).waitFor();
-  // The console follows, and the guest still has what it had.
+  // The console reconnects, and the guest has kept its state.
   await connected;
   await type("echo moved $(cat /mnt/note)", "moved 42");
-  await look(LINES[1]);
+  await checkScreen(LINES[1]);
 
   await part("Disks and snapshots");
   await act("Take snapshot", { Name: "before" });

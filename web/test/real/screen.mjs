@@ -1,6 +1,6 @@
 // Reads a screen in text mode without knowing its font: equal letters look alike, and different ones differ.
 
-/** Whether a line of the guest's screen has this text; to be run in the page that shows it. */
+/** Whether a line of the guest's screen has this text. Runs in the browser. */
 export function isOnScreen(text) {
   const [columns, lines] = [80, 25];
   const canvas = document.querySelector("canvas");
@@ -8,7 +8,7 @@ export function isOnScreen(text) {
   const [width, height] = [Math.floor(canvas.width / columns), Math.floor(canvas.height / lines)];
   const context = canvas.getContext("2d");
   const look = (line, column) => context.getImageData(column * width, line * height, width, height).data.join();
-  /** Where each part is for the first time: `that` is 0 1 2 0. */
+  /** Maps each element to the index of its first occurrence: `that` is 0 1 2 0. */
   const pattern = (parts) => parts.map((part) => parts.indexOf(part)).join();
   const wanted = pattern([...text]);
   for (let line = 0; line < lines; line++) {

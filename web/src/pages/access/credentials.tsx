@@ -2,11 +2,11 @@
 import { change, get } from "../../api/call";
 import type { CreateCredentialResponse, Credential, ListProjectsResponse, Version } from "../../api/schema";
 import { session } from "../../api/session";
-import { cluster } from "../../live/known";
-import { to } from "../../nav/route";
+import { cluster } from "../../live/freshness";
+import { urlPath } from "../../nav/route";
 import { text } from "../../text/more";
-import { Act } from "../../ui/act";
-import { useAsked } from "../../ui/asked";
+import { ActionDialog } from "../../ui/action-dialog";
+import { useFetch } from "../../ui/fetch";
 import { novacron } from "../../ui/command";
 import { openDialog } from "../../ui/dialog";
 import { Secret } from "../../ui/secret";
@@ -31,11 +31,11 @@ function address(): string {
 }
 
 function NewCredential({ project: first }: { project: string }) {
-  const { value } = useAsked<ListProjectsResponse>("/v1/projects?page.pageSize=1000");
+  const { value } = useFetch<ListProjectsResponse>("/v1/projects?page.pageSize=1000");
   const projects = (value?.projects ?? []).map(({ name = "" }): [string, string] => [name, name]);
   const own = session.get()?.project;
   return (
-    <Act
+    <ActionDialog
       title={t.add}
       verb={t.add}
       fields={[
@@ -46,9 +46,9 @@ function NewCredential({ project: first }: { project: string }) {
       ]}
       command={({ name, role, project, days }) => novacron("credential create", [name], { role, project, ttl: `${days || 90}d`, "access-out": `${name || "NAME"}.json` })}
       run={async ({ name, role, project, days }) => {
-        const made = await change<CreateCredentialResponse>("POST", "/v1/credentials", { name, role, project, ttlSeconds: Number(days || 90) * DAY });
-        const content = await accessFile(made.bearer, project).catch(() => "");
-        return <Secret title={t.made(name ?? "")} hint={t.madeHint(address())} secret={made.bearer ?? ""} file={content ? { name: `${name}.json`, content } : undefined} />;
+        const created = await change<CreateCredentialResponse>("POST", "/v1/credentials", { name, role, project, ttlSeconds: Number(days || 90) * DAY });
+        const content = await accessFile(created.bearer, project).catch(() => "");
+        return <Secret title={t.created(name ?? "")} hint={t.createdHint(address())} secret={created.bearer ?? ""} file={content ? { name: `${name}.json`, content } : undefined} />;
       }}
     />
   );
@@ -58,27 +58,27 @@ export const createCredential = (project = "") => openDialog(<NewCredential proj
 
 function revoke({ name = "", id, project }: Credential): void {
   openDialog(
-    <Act
+    <ActionDialog
       title={t.revokeTitle(name)}
       verb={t.revoke}
       danger
       confirm={name}
       command={() => novacron("credential revoke", [name], { project })}
-      run={() => change("POST", to`/v1/credentials/${id}` + ":revoke")}
+      run={() => change("POST", urlPath`/v1/credentials/${id}` + ":revoke")}
     >
       <p>{t.revokeEffect}</p>
-    </Act>,
+    </ActionDialog>,
   );
 }
 
 const state = ({ revoked, expiresAt }: Credential) => (revoked ? "revoked" : expiresAt && Date.parse(expiresAt) < Date.now() ? "expired" : "valid");
 
 const COLUMNS: Column<Credential>[] = [
-  { id: "name", name: text.columns.name, share: 1.5, by: ({ name = "" }) => name, cell: ({ name }) => name },
-  { id: "state", name: text.columns.state, by: state, cell: (row) => <State state={state(row)} /> },
-  { id: "role", name: t.role, by: ({ role = "" }) => role, cell: ({ role }) => role },
-  { id: "project", name: text.columns.project, share: 1.2, wide: true, by: ({ project = "" }) => project, cell: ({ project }) => project || t.whole },
-  { id: "expires", name: t.expires, wide: true, by: ({ expiresAt = "" }) => expiresAt, cell: ({ expiresAt }) => (expiresAt ? <Time at={expiresAt} /> : t.never) },
+  { id: "name", name: text.columns.name, share: 1.5, sortKey: ({ name = "" }) => name, cell: ({ name }) => name },
+  { id: "state", name: text.columns.state, sortKey: state, cell: (row) => <State state={state(row)} /> },
+  { id: "role", name: t.role, sortKey: ({ role = "" }) => role, cell: ({ role }) => role },
+  { id: "project", name: text.columns.project, share: 1.2, wide: true, sortKey: ({ project = "" }) => project, cell: ({ project }) => project || t.whole },
+  { id: "expires", name: t.expires, wide: true, sortKey: ({ expiresAt = "" }) => expiresAt, cell: ({ expiresAt }) => (expiresAt ? <Time at={expiresAt} /> : t.never) },
   {
     id: "actions",
     name: text.operations.actions,
@@ -92,5 +92,5 @@ const COLUMNS: Column<Credential>[] = [
 ];
 
 export const CredentialTable = ({ rows }: { rows: Credential[] }) => (
-  <Table minor name={t.credentials} columns={COLUMNS} rows={rows} id={({ id = "" }) => id} order="name" empty={<p>{t.none}</p>} />
+  <Table secondary name={t.credentials} columns={COLUMNS} rows={rows} id={({ id = "" }) => id} order="name" empty={<p>{t.none}</p>} />
 );

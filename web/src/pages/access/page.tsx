@@ -1,12 +1,12 @@
 // The access page: credentials and join tokens.
 import { change } from "../../api/call";
 import type { CreateTokenResponse, ListCredentialsResponse, ListTokensResponse, Token } from "../../api/schema";
-import { may, session } from "../../api/session";
-import { to } from "../../nav/route";
-import { say } from "../../shell/notice";
+import { hasRole, session } from "../../api/session";
+import { urlPath } from "../../nav/route";
+import { showNotice } from "../../shell/notice";
 import { text } from "../../text/more";
-import { Act } from "../../ui/act";
-import { useAsked } from "../../ui/asked";
+import { ActionDialog } from "../../ui/action-dialog";
+import { useFetch } from "../../ui/fetch";
 import { Command, novacron } from "../../ui/command";
 import { openDialog } from "../../ui/dialog";
 import { Facts } from "../../ui/facts";
@@ -15,14 +15,14 @@ import { Secret } from "../../ui/secret";
 import { State } from "../../ui/state";
 import { type Column, Table } from "../../ui/table";
 import { Time } from "../../ui/time";
-import { problem } from "../../ui/problem";
+import { errorMessage } from "../../ui/errors";
 import { CredentialTable, createCredential } from "./credentials";
 
 const t = text.access;
 
 export function Access() {
-  const { value, error } = useAsked<ListCredentialsResponse>(may("admin") ? "/v1/credentials?page.pageSize=1000" : undefined, { kinds: ["credential"], tells: true });
-  if (!may("admin")) return <Heading title={text.pages.access ?? ""}><Own /></Heading>;
+  const { value, error } = useFetch<ListCredentialsResponse>(hasRole("admin") ? "/v1/credentials?page.pageSize=1000" : undefined, { kinds: ["credential"], showsError: true });
+  if (!hasRole("admin")) return <Heading title={text.pages.access ?? ""}><OwnCredential /></Heading>;
   return (
     <>
       <Heading
@@ -33,19 +33,19 @@ export function Access() {
           </button>
         }
       />
-      {error !== undefined && <p class="wrong">{problem(error)}</p>}
+      {error !== undefined && <p class="wrong">{errorMessage(error)}</p>}
       <section>
         <h2>{t.credentials}</h2>
         <CredentialTable rows={value?.credentials ?? []} />
         <Command line={novacron("credential list")} />
       </section>
-      {may("admin", "cluster") && <Tokens />}
+      {hasRole("admin", "cluster") && <Tokens />}
     </>
   );
 }
 
 /** Shows a non-admin's own credential. */
-function Own() {
+function OwnCredential() {
   const own = session.get();
   return (
     <Facts
@@ -60,15 +60,15 @@ function Own() {
 }
 
 const TOKENS: Column<Token>[] = [
-  { id: "node", name: t.node, by: ({ node = "" }) => node, cell: ({ node }) => node || text.create.any },
-  { id: "state", name: text.columns.state, by: ({ status = "" }) => status, cell: ({ status }) => <State state={status} /> },
-  { id: "expires", name: t.expires, by: ({ expiresAt = "" }) => expiresAt, cell: ({ expiresAt }) => <Time at={expiresAt} /> },
+  { id: "node", name: t.node, sortKey: ({ node = "" }) => node, cell: ({ node }) => node || text.create.any },
+  { id: "state", name: text.columns.state, sortKey: ({ status = "" }) => status, cell: ({ status }) => <State state={status} /> },
+  { id: "expires", name: t.expires, sortKey: ({ expiresAt = "" }) => expiresAt, cell: ({ expiresAt }) => <Time at={expiresAt} /> },
   {
     id: "actions",
     name: text.operations.actions,
     cell: ({ id, status }) =>
       status === "open" && (
-        <button type="button" class="small" onClick={() => void change("DELETE", to`/v1/tokens/${id}`).then(undefined, (error: Error) => say(error.message))}>
+        <button type="button" class="small" onClick={() => void change("DELETE", urlPath`/v1/tokens/${id}`).then(undefined, (error: Error) => showNotice(error.message))}>
           {t.revoke}
         </button>
       ),
@@ -77,7 +77,7 @@ const TOKENS: Column<Token>[] = [
 
 function createToken(): void {
   openDialog(
-    <Act
+    <ActionDialog
       title={t.addToken}
       verb={t.addToken}
       fields={[
@@ -86,15 +86,15 @@ function createToken(): void {
       ]}
       command={({ node, minutes }) => novacron("token create", [], { node, ttl: `${minutes || 15}m` })}
       run={async ({ node, minutes }) => {
-        const made = await change<CreateTokenResponse>("POST", "/v1/tokens", { node, ttlSeconds: Number(minutes || 15) * 60 });
-        return <Secret title={t.tokenMade} hint={t.tokenHint} secret={novacron("join", [made.token])} command />;
+        const created = await change<CreateTokenResponse>("POST", "/v1/tokens", { node, ttlSeconds: Number(minutes || 15) * 60 });
+        return <Secret title={t.tokenCreated} hint={t.tokenHint} secret={novacron("join", [created.token])} command />;
       }}
     />,
   );
 }
 
 function Tokens() {
-  const tokens = useAsked<ListTokensResponse>("/v1/tokens?page.pageSize=1000", { kinds: ["token"] }).value?.tokens ?? [];
+  const tokens = useFetch<ListTokensResponse>("/v1/tokens?page.pageSize=1000", { kinds: ["token"] }).value?.tokens ?? [];
   return (
     <section>
       <header>
@@ -103,7 +103,7 @@ function Tokens() {
           {t.addToken}
         </button>
       </header>
-      <Table minor name={t.tokens} columns={TOKENS} rows={tokens} id={({ id = "" }) => id} order="-expires" empty={<p>{t.noTokens}</p>} />
+      <Table secondary name={t.tokens} columns={TOKENS} rows={tokens} id={({ id = "" }) => id} order="-expires" empty={<p>{t.noTokens}</p>} />
     </section>
   );
 }

@@ -2,34 +2,34 @@
 import { acknowledge, silence } from "../../act/alert";
 import { deleteRule, deleteSilence, setRule } from "../../act/alert-rule";
 import type { Alert, AlertRule, ListAlertRulesResponse, ListSilencesResponse, Silence } from "../../api/schema";
-import { may, session } from "../../api/session";
+import { hasRole, session } from "../../api/session";
 import { alertId, alerts } from "../../live/cluster";
 import { useRows } from "../../live/rows";
-import { to, useQuery } from "../../nav/route";
+import { urlPath, useQuery } from "../../nav/route";
 import { text } from "../../text/more";
-import { useAsked } from "../../ui/asked";
+import { useFetch } from "../../ui/fetch";
 import { Command, novacron } from "../../ui/command";
 import { Labels } from "../../ui/facts";
 import { Filter } from "../../ui/filter";
 import { Heading } from "../../ui/heading";
 import { type Names, selector } from "../../ui/selector";
-import { Sign, State } from "../../ui/state";
+import { StateIcon, State } from "../../ui/state";
 import { type Column, Table } from "../../ui/table";
-import { span, Time } from "../../ui/time";
-import { parse, passes } from "../vms/filter";
-import { alertState } from "./waiting";
+import { formatDuration, Time } from "../../ui/time";
+import { parse, matchesFilter } from "../vms/filter";
+import { alertState } from "./state";
 
 const t = text.alerts;
 const c = text.columns;
 
 /** The alert's severity and subject. */
-function About({ alert }: { alert: Alert }) {
+function AlertSubject({ alert }: { alert: Alert }) {
   const { of, name, project, severity } = alert;
-  const pages: Record<string, string> = { vm: to`/vms/${project}/${name}`, host: to`/hosts/${name}`, node: "/settings/nodes", provider: to`/providers/${name}` };
+  const pages: Record<string, string> = { vm: urlPath`/vms/${project}/${name}`, host: urlPath`/hosts/${name}`, node: "/settings/nodes", provider: urlPath`/providers/${name}` };
   const address = pages[of ?? ""];
   return (
     <>
-      <Sign state={severity} /> <span class="unseen">{text.states[severity]}</span>
+      <StateIcon state={severity} /> <span class="unseen">{text.states[severity]}</span>
       {address ? <a href={address}>{name}</a> : name}
       <small class="slim">{text.states[alertState(alert)] ?? alertState(alert)}</small>
     </>
@@ -40,17 +40,17 @@ function About({ alert }: { alert: Alert }) {
 const urgency = (alert: Alert) => `${alertState(alert)} ${alert.severity}`;
 
 const ALERTS: Column<Alert>[] = [
-  { id: "about", name: t.about, share: 2.2, by: ({ name = "" }) => name, cell: (row) => <About alert={row} /> },
+  { id: "about", name: t.about, share: 2.2, sortKey: ({ name = "" }) => name, cell: (row) => <AlertSubject alert={row} /> },
   { id: "summary", name: t.summary, share: 3, cell: (row) => <span class="reason" title={row.summary}>{row.summary || row.rule}</span> },
-  { id: "state", name: c.state, share: 1.2, wide: true, by: urgency, cell: (row) => <State state={alertState(row)} /> },
-  { id: "since", name: t.since, share: 0.9, wide: true, by: ({ beganAt = "" }) => beganAt, cell: ({ beganAt }) => <Time at={beganAt} /> },
+  { id: "state", name: c.state, share: 1.2, wide: true, sortKey: urgency, cell: (row) => <State state={alertState(row)} /> },
+  { id: "since", name: t.since, share: 0.9, wide: true, sortKey: ({ beganAt = "" }) => beganAt, cell: ({ beganAt }) => <Time at={beganAt} /> },
   {
     id: "actions",
     name: text.operations.actions,
     share: 1.5,
     cell: (row) =>
       row.state !== "resolved" &&
-      may("operator", "cluster") && (
+      hasRole("operator", "cluster") && (
         <span class="actions">
           {!row.acknowledgedBy && row.state === "firing" && (
             <button type="button" class="small" onClick={() => acknowledge(row)}>
@@ -74,16 +74,16 @@ export function Alerts() {
   const all = useRows(alerts);
   const parts = parse(useQuery("q"));
   const rows = all.filter((row) =>
-    passes(parts, { words: [row.rule, row.name, row.summary, row.project, text.states[alertState(row)] ?? alertState(row), row.severity].join(" ").toLowerCase(), fields: { state: alertState(row), severity: row.severity, rule: row.rule } }),
+    matchesFilter(parts, { words: [row.rule, row.name, row.summary, row.project, text.states[alertState(row)] ?? alertState(row), row.severity].join(" ").toLowerCase(), fields: { state: alertState(row), severity: row.severity, rule: row.rule } }),
   );
   const selected = selector(parts, NAMES, all, rows);
-  const whole = !session.get()?.project;
+  const clusterWide = !session.get()?.project;
   return (
     <>
       <Heading
         title={text.pages.alerts ?? ""}
         actions={
-          may("operator", "cluster") && (
+          hasRole("operator", "cluster") && (
             <button type="button" onClick={() => silence()}>
               {t.silence}
             </button>
@@ -95,14 +95,14 @@ export function Alerts() {
         {selected !== undefined && <Command line={novacron("alert list", [], { selector: selected })} />}
       </div>
       <Table name={text.pages.alerts ?? ""} columns={ALERTS} rows={rows} id={alertId} order="state" tall empty={<p>{all.length ? text.vms.none : alerts.complete ? t.none : text.vms.loading}</p>} />
-      {whole && <Silences />}
-      {whole && <Rules />}
+      {clusterWide && <Silences />}
+      {clusterWide && <Rules />}
     </>
   );
 }
 
 const SILENCES: Column<Silence>[] = [
-  { id: "name", name: c.name, by: ({ name = "" }) => name, cell: ({ name }) => name },
+  { id: "name", name: c.name, sortKey: ({ name = "" }) => name, cell: ({ name }) => name },
   { id: "of", name: t.about, share: 1.5, cell: ({ rule, of, project }) => [rule, of, project].filter(Boolean).join(" · ") || t.everything },
   { id: "reason", name: t.reason, share: 2, cell: ({ reason }) => <span class="reason">{reason}</span> },
   { id: "author", name: t.author, wide: true, cell: ({ author }) => author },
@@ -111,7 +111,7 @@ const SILENCES: Column<Silence>[] = [
     id: "actions",
     name: text.operations.actions,
     cell: (row) =>
-      may("operator", "cluster") && (
+      hasRole("operator", "cluster") && (
         <button type="button" class="small" onClick={() => deleteSilence(row)}>
           {t.endSilence}
         </button>
@@ -120,30 +120,30 @@ const SILENCES: Column<Silence>[] = [
 ];
 
 function Silences() {
-  const rows = useAsked<ListSilencesResponse>("/v1/silences?page.pageSize=1000", { kinds: ["silence"] }).value?.silences ?? [];
+  const rows = useFetch<ListSilencesResponse>("/v1/silences?page.pageSize=1000", { kinds: ["silence"] }).value?.silences ?? [];
   if (!rows.length) return null;
   return (
     <section>
       <h2>{t.silences}</h2>
-      <Table minor name={t.silences} columns={SILENCES} rows={rows} id={({ name = "" }) => name} />
+      <Table secondary name={t.silences} columns={SILENCES} rows={rows} id={({ name = "" }) => name} />
     </section>
   );
 }
 
-const condition = ({ signal, test, value, withinMs }: AlertRule) => `${signal} ${t.tests[test ?? ""]?.(value ?? "0", span(Number(withinMs ?? 0))) ?? test}`;
+const condition = ({ signal, test, value, withinMs }: AlertRule) => `${signal} ${t.tests[test ?? ""]?.(value ?? "0", formatDuration(Number(withinMs ?? 0))) ?? test}`;
 
 const RULES: Column<AlertRule>[] = [
-  { id: "name", name: t.rule, share: 1.4, by: ({ name = "" }) => name, cell: ({ name }) => name },
+  { id: "name", name: t.rule, share: 1.4, sortKey: ({ name = "" }) => name, cell: ({ name }) => name },
   { id: "condition", name: t.condition, share: 2.6, wide: true, cell: (row) => <span class="reason">{condition(row)}</span> },
-  { id: "for", name: t.lasts, share: 0.8, wide: true, cell: ({ forMs }) => (Number(forMs ?? 0) ? span(Number(forMs)) : "") },
+  { id: "for", name: t.lasts, share: 0.8, wide: true, cell: ({ forMs }) => (Number(forMs ?? 0) ? formatDuration(Number(forMs)) : "") },
   { id: "labels", name: c.labels, wide: true, cell: ({ labels, project }) => <>{project} <Labels labels={labels} /></> },
-  { id: "severity", name: t.severity, share: 1, wide: true, by: ({ severity = "" }) => severity, cell: ({ severity }) => <State state={severity || "warning"} /> },
+  { id: "severity", name: t.severity, share: 1, wide: true, sortKey: ({ severity = "" }) => severity, cell: ({ severity }) => <State state={severity || "warning"} /> },
   {
     id: "actions",
     name: text.operations.actions,
     share: 1.6,
     cell: (row) =>
-      may("admin", "cluster") && (
+      hasRole("admin", "cluster") && (
         <span class="actions">
           <button type="button" class="small" onClick={() => setRule(row)}>
             {text.vm.change}
@@ -157,18 +157,18 @@ const RULES: Column<AlertRule>[] = [
 ];
 
 function Rules() {
-  const rows = useAsked<ListAlertRulesResponse>("/v1/alert-rules?page.pageSize=1000", { kinds: ["alert rule"] }).value?.alertRules ?? [];
+  const rows = useFetch<ListAlertRulesResponse>("/v1/alert-rules?page.pageSize=1000", { kinds: ["alert rule"] }).value?.alertRules ?? [];
   return (
     <section>
       <header>
         <h2>{t.rules}</h2>
-        {may("admin", "cluster") && (
+        {hasRole("admin", "cluster") && (
           <button type="button" class="small" onClick={() => setRule()}>
             {t.newRule}
           </button>
         )}
       </header>
-      <Table minor name={t.rules} columns={RULES} rows={rows} id={({ name = "" }) => name} />
+      <Table secondary name={t.rules} columns={RULES} rows={rows} id={({ name = "" }) => name} />
     </section>
   );
 }

@@ -4,7 +4,7 @@ import type { Values } from "../../ui/draft";
 
 const lines = (typed = "") => typed.split(/[\n,]/).map((line) => line.trim()).filter(Boolean);
 const words = (typed = "") => typed.split(/[\s,]+/).filter(Boolean);
-const unless = (usual: string, value = "") => (value === usual ? "" : value);
+const unless = (defaultValue: string, value = "") => (value === defaultValue ? "" : value);
 
 export const createCommand = (v: Values) =>
   novacron("vm create", [v.name], {

@@ -9,7 +9,7 @@ import { fromLines } from "./pairs";
 
 const f = text.create.fields;
 
-export interface Known {
+export interface FormOptions {
   projects: Pick<Project, "name">[];
   /** The images that the chosen project may use. */
   images: Image[];
@@ -23,7 +23,7 @@ export interface Known {
 const named = (rows: { name?: string }[]) => rows.map(({ name = "" }): [string, string] => [name, name]);
 const any: [string, string] = ["", text.create.any];
 
-export function groups({ projects, images, hosts, providers, project, image }: Known): Group[] {
+export function groups({ projects, images, hosts, providers, project, image }: FormOptions): Group[] {
   const pools = [...new Set(hosts.flatMap((host) => host.pools ?? []))].sort();
   return [
     {
@@ -86,7 +86,7 @@ export function groups({ projects, images, hosts, providers, project, image }: K
   ];
 }
 
-const given = <T,>(value: T, typed = "") => (typed.trim() ? value : undefined);
+const ifFilled = <T,>(value: T, typed = "") => (typed.trim() ? value : undefined);
 
 /** Builds cloud-init user data. SSH keys are written as JSON, which is valid YAML and escapes any content. */
 function userData({ userData = "", sshKeys = "" }: Values): string | undefined {
@@ -101,20 +101,20 @@ export function toSpec(v: Values): VmSpec {
     vcpus: Number(v.vcpus) || 0,
     memoryMib: toMib(v.memory ?? "") || 0,
     image: v.image,
-    rootDiskMib: given(toMib(v.rootDisk ?? ""), v.rootDisk),
-    disks: given((v.disks ?? "").split(/[\s,]+/).filter(Boolean).map((size) => ({ sizeMib: toMib(size) || 0 })), v.disks),
-    nics: given((v.network ?? "").split(/[\s,]+/).filter(Boolean).map((network) => ({ network })), v.network),
+    rootDiskMib: ifFilled(toMib(v.rootDisk ?? ""), v.rootDisk),
+    disks: ifFilled((v.disks ?? "").split(/[\s,]+/).filter(Boolean).map((size) => ({ sizeMib: toMib(size) || 0 })), v.disks),
+    nics: ifFilled((v.network ?? "").split(/[\s,]+/).filter(Boolean).map((network) => ({ network })), v.network),
     ...toDevices(v),
     labels: fromLines(v.labels),
     userData: userData(v),
     deletionProtection: v.protected === "true",
     failover: v.failover,
     runPolicy: v.runPolicy,
-    failoverPriority: given(Number(v.priority), v.priority),
+    failoverPriority: ifFilled(Number(v.priority), v.priority),
     pool: v.pool,
     host: v.host,
     placement: { hostLabels: fromLines(v.hostLabels), near: fromLines(v.near), apartFrom: fromLines(v.apartFrom), domain: v.domain, scoring: v.scoring },
-    rent: given({ priceMaxMicrosPerHour: String(Math.round(Number(v.price) * 1e6)), provider: v.provider, region: v.region }, v.price),
+    rent: ifFilled({ priceMaxMicrosPerHour: String(Math.round(Number(v.price) * 1e6)), provider: v.provider, region: v.region }, v.price),
   };
   return spec as VmSpec;
 }

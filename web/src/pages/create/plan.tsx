@@ -1,20 +1,20 @@
 // Previews a new VM's placement while the user types. The cluster uses the same rules as for creating it.
 import { useEffect, useState } from "preact/hooks";
-import { Refusal, type Violation, question } from "../../api/call";
+import { ApiError, type Violation, post } from "../../api/call";
 import type { PlannedVm, PlanVmsResponse } from "../../api/schema";
-import { may } from "../../api/session";
-import { to } from "../../nav/route";
+import { hasRole } from "../../api/session";
+import { urlPath } from "../../nav/route";
 import { text } from "../../text";
-import { problem } from "../../ui/problem";
+import { errorMessage } from "../../ui/errors";
 import type { Values } from "../../ui/draft";
-import { said } from "../../ui/said";
-import { Sign } from "../../ui/state";
+import { formatMessage } from "../../ui/message";
+import { StateIcon } from "../../ui/state";
 import { perHour, perMonth } from "../../ui/units";
-import { Verdicts, useVerdicts } from "../../ui/verdicts";
+import { Candidates, useCandidates } from "../../ui/candidates";
 import { toSpec } from "./fields";
 
 const t = text.create;
-const PAUSE_MS = 300;
+const DEBOUNCE_MS = 300;
 const SHOWN = 12;
 
 export interface Plan {
@@ -23,8 +23,8 @@ export interface Plan {
 }
 
 /** Converts validation errors to an error response, so that they appear at their fields as on submit. */
-function answer(vm?: PlannedVm & { violations?: Violation[] }): Plan {
-  return vm?.violations?.length ? { error: new Refusal(400, vm.message ?? "", [{ fieldViolations: vm.violations }]) } : { vm };
+function toPlan(vm?: PlannedVm & { violations?: Violation[] }): Plan {
+  return vm?.violations?.length ? { error: new ApiError(400, vm.message ?? "", [{ fieldViolations: vm.violations }]) } : { vm };
 }
 
 export function usePlan(values: Values): Plan {
@@ -34,11 +34,11 @@ export function usePlan(values: Values): Plan {
     if (!values.image) return setPlan({});
     const end = new AbortController();
     const timer = setTimeout(() => {
-      question<PlanVmsResponse>("/v1/vms:plan", JSON.parse(wanted) as object, end.signal).then(
-        ({ vms }) => setPlan(answer(vms?.[0])),
+      post<PlanVmsResponse>("/v1/vms:plan", JSON.parse(wanted) as object, end.signal).then(
+        ({ vms }) => setPlan(toPlan(vms?.[0])),
         (error: unknown) => end.signal.aborted || setPlan({ error }),
       );
-    }, PAUSE_MS);
+    }, DEBOUNCE_MS);
     return () => {
       clearTimeout(timer);
       end.abort();
@@ -48,41 +48,41 @@ export function usePlan(values: Values): Plan {
 }
 
 export function PlanPanel({ plan: { vm, error }, image, rents }: { plan: Plan; image?: string; rents: boolean }) {
-  const hosts = useVerdicts(vm?.hosts ?? [], rents);
+  const hosts = useCandidates(vm?.hosts ?? [], rents);
   return (
     <aside class="plan" aria-label={t.plan} aria-live="polite">
       <h2>{t.plan}</h2>
       {!image && <p class="hint">{t.planHint}</p>}
-      {error !== undefined && <p class="wrong">{error instanceof Refusal && Object.keys(error.fields).length ? t.planFields : problem(error)}</p>}
-      {vm && <Answer vm={vm} />}
-      <Limits said={[vm?.message ?? "", ...(error instanceof Refusal ? Object.values(error.fields) : [])].join(" ")} />
-      <Verdicts hosts={hosts.slice(0, SHOWN)} chosen={vm?.host} />
+      {error !== undefined && <p class="wrong">{error instanceof ApiError && Object.keys(error.fields).length ? t.planFields : errorMessage(error)}</p>}
+      {vm && <PlanResult vm={vm} />}
+      <LimitsLink message={[vm?.message ?? "", ...(error instanceof ApiError ? Object.values(error.fields) : [])].join(" ")} />
+      <Candidates hosts={hosts.slice(0, SHOWN)} chosen={vm?.host} />
       {hosts.length > SHOWN && <p class="hint">{t.moreHosts(hosts.length - SHOWN)}</p>}
     </aside>
   );
 }
 
 /** Links to the limits of the project that a message names, if the user may change them. */
-function Limits({ said }: { said: string }) {
-  const project = /not offered to project ([a-z0-9-]+)/.exec(said)?.[1];
-  if (!project || !may("admin", "cluster")) return null;
+function LimitsLink({ message }: { message: string }) {
+  const project = /not offered to project ([a-z0-9-]+)/.exec(message)?.[1];
+  if (!project || !hasRole("admin", "cluster")) return null;
   return (
     <p>
-      <a href={to`/projects/${project}`}>{t.openProject(project)}</a>
+      <a href={urlPath`/projects/${project}`}>{t.openProject(project)}</a>
     </p>
   );
 }
 
-function Answer({ vm }: { vm: PlannedVm }) {
-  if (vm.action === "refused") return <p class="wrong">{said(vm.message)}</p>;
+function PlanResult({ vm }: { vm: PlannedVm }) {
+  if (vm.action === "refused") return <p class="wrong">{formatMessage(vm.message)}</p>;
   if (vm.action !== "create") return <p class="wrong">{t.exists(vm.name ?? "")}</p>;
   const rental = vm.rental;
   return (
     <p class="answer">
-      <Sign state={vm.host || !vm.message ? "done" : "warning"} />
+      <StateIcon state={vm.host || !vm.message ? "done" : "warning"} />
       <span>
-        {vm.host ? t.goesTo(vm.host) : said(vm.message) || t.fine}
-        {rental && <small>{text.verdicts.rent(rental.machine ?? "", perHour(rental.priceMicrosPerHour), perMonth(rental.priceMicrosPerHour))}</small>}
+        {vm.host ? t.goesTo(vm.host) : formatMessage(vm.message) || t.fine}
+        {rental && <small>{text.candidates.rent(rental.machine ?? "", perHour(rental.priceMicrosPerHour), perMonth(rental.priceMicrosPerHour))}</small>}
       </span>
     </p>
   );

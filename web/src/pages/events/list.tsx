@@ -1,8 +1,8 @@
 // A list of events with time and author, newest first.
 import type { Change, Event, ListEventsResponse } from "../../api/schema";
-import { to } from "../../nav/route";
+import { urlPath } from "../../nav/route";
 import { text } from "../../text";
-import { useAsked } from "../../ui/asked";
+import { useFetch } from "../../ui/fetch";
 import { Time } from "../../ui/time";
 
 /** Most changes shown for an event. One log entry can change thousands of objects. */
@@ -23,10 +23,10 @@ export function Events({ name, kinds = [], project, by, limit = 100, plain }: Pr
   for (const kind of kinds) query.append("kinds", kind);
   if (name) query.set("name", name);
   if (by) query.set("by", by);
-  const { value } = useAsked<ListEventsResponse>(`/v1/events?${query}`, { kinds: kinds.length ? kinds : ["vm", "operation", "host"] });
+  const { value } = useFetch<ListEventsResponse>(`/v1/events?${query}`, { kinds: kinds.length ? kinds : ["vm", "operation", "host"] });
   // An event has all changes of its log entry, including those that do not match the query.
-  const mine = (change: Change) => (!project || !change.project || change.project === project) && (!plain || kinds.includes(change.kind ?? ""));
-  const all = (value?.events ?? []).map((event) => ({ event, changes: told(event).filter(mine) })).filter(({ changes }) => changes.length);
+  const matchesQuery = (change: Change) => (!project || !change.project || change.project === project) && (!plain || kinds.includes(change.kind ?? ""));
+  const all = (value?.events ?? []).map((event) => ({ event, changes: uniqueChanges(event).filter(matchesQuery) })).filter(({ changes }) => changes.length);
   const rows = all.filter((row, index) => !repeats(row, all[index - 1]));
   if (value && !rows.length) return <p class="hint">{text.events.none}</p>;
   return (
@@ -57,12 +57,12 @@ interface Row {
 
 /** Whether a row would read like the one before it. */
 function repeats(row: Row, before?: Row): boolean {
-  const words = ({ event, changes }: Row) => [event.at?.slice(0, 19), ...changes.map(({ kind, object, verb, by }) => `${kind} ${object} ${verb} ${by}`)].join();
-  return before !== undefined && words(row) === words(before);
+  const signature = ({ event, changes }: Row) => [event.at?.slice(0, 19), ...changes.map(({ kind, object, verb, by }) => `${kind} ${object} ${verb} ${by}`)].join();
+  return before !== undefined && signature(row) === signature(before);
 }
 
 /** Removes duplicate changes: an entry may change an object several times. */
-function told({ changes = [] }: Event): Change[] {
+function uniqueChanges({ changes = [] }: Event): Change[] {
   const seen = new Set<string>();
   return changes.filter(({ kind, object, verb }) => {
     const key = `${kind} ${object} ${verb}`;
@@ -71,11 +71,11 @@ function told({ changes = [] }: Event): Change[] {
 }
 
 const PAGES: Record<string, (change: Change) => string> = {
-  vm: (change) => to`/vms/${change.project}/${change.name}`,
-  host: (change) => to`/hosts/${change.name}`,
-  operation: (change) => to`/operations/${change.object}`,
-  project: (change) => to`/projects/${change.name}`,
-  provider: (change) => to`/providers/${change.name}`,
+  vm: (change) => urlPath`/vms/${change.project}/${change.name}`,
+  host: (change) => urlPath`/hosts/${change.name}`,
+  operation: (change) => urlPath`/operations/${change.object}`,
+  project: (change) => urlPath`/projects/${change.name}`,
+  provider: (change) => urlPath`/providers/${change.name}`,
 };
 
 function Subject({ change }: { change: Change }) {

@@ -11,7 +11,7 @@ export function load(host: Host): number {
 export const isZone = (host: Host) => !Number(host.cpuMillicores ?? 0) && host.status !== "lost";
 
 /** Whether the host is lost and may still run guests. A guard ends only those that may fail over. */
-export const unproven = ({ status, ended }: Host) => status === "lost" && ended !== "agent" && ended !== "person";
+export const isUnfenced = ({ status, ended }: Host) => status === "lost" && ended !== "agent" && ended !== "person";
 
 /** The displayed state. In order of precedence: lost, away, cordoned or drained, ready. */
 export function hostState(host: Host): string {

@@ -1,7 +1,7 @@
 // All hosts, with their state and allocation.
 import type { Host } from "../../api/schema";
-import { hosts, useFullHosts } from "../../live/cluster";
-import { to, useQuery } from "../../nav/route";
+import { hosts, useHostsWithAllocation } from "../../live/cluster";
+import { urlPath, useQuery } from "../../nav/route";
 import { text } from "../../text";
 import { Command, novacron } from "../../ui/command";
 import { Labels } from "../../ui/facts";
@@ -12,7 +12,7 @@ import { type Names, selector } from "../../ui/selector";
 import { State } from "../../ui/state";
 import { type Column, Table } from "../../ui/table";
 import { mib, percent } from "../../ui/units";
-import { parse, passes } from "../vms/filter";
+import { parse, matchesFilter } from "../vms/filter";
 import { hostState, isZone } from "./load";
 
 const t = text.hosts;
@@ -20,7 +20,7 @@ const c = text.columns;
 const share = (used = "0", all = "0") => (Number(all) ? Number(used) / Number(all) : 0);
 
 /** An allocation bar; a dash for a provider's zone, which has no capacity. */
-const Full = ({ host, share, of }: { host: Host; share: number; of: string }) =>
+const AllocationBar = ({ host, share, of }: { host: Host; share: number; of: string }) =>
   isZone(host) ? (
     <span class="reason">–</span>
   ) : (
@@ -35,14 +35,14 @@ const memory = (host: Host) => share(host.usedMemoryMib, host.memoryMib);
 const disk = (host: Host) => share(host.usedDiskMib, host.diskMib);
 
 const COLUMNS: Column<Host>[] = [
-  { id: "name", name: c.name, share: 1.6, by: ({ name = "" }) => name, cell: ({ name }) => <a href={to`/hosts/${name}`}>{name}</a> },
-  { id: "state", name: c.state, share: 1.2, by: hostState, cell: (row) => <State state={hostState(row)} /> },
-  { id: "cpu", name: c.cpus, share: 1.2, by: cpu, cell: (row) => <Full host={row} share={cpu(row)} of={t.of(Number(row.usedCpuMillicores ?? 0) / 1000, Number(row.cpuMillicores ?? 0) / 1000)} /> },
-  { id: "memory", name: c.memory, share: 1.2, wide: true, by: memory, cell: (row) => <Full host={row} share={memory(row)} of={text.overview.of(mib(row.usedMemoryMib), mib(row.memoryMib))} /> },
-  { id: "disk", name: text.overview.disk, share: 1.2, wide: true, by: disk, cell: (row) => <Full host={row} share={disk(row)} of={text.overview.of(mib(row.usedDiskMib), mib(row.diskMib))} /> },
-  { id: "vms", name: text.pages.vms ?? "", share: 0.6, number: true, by: ({ vms = 0 }) => vms, cell: ({ vms = 0, name }) => <a href={`/vms?q=${encodeURIComponent(`host:${name}`)}`}>{vms}</a> },
-  { id: "node", name: t.node, share: 0.8, wide: true, by: ({ node = "" }) => node, cell: ({ node }) => node },
-  { id: "fencing", name: t.fencing, share: 0.9, wide: true, by: ({ fencing = "" }) => fencing, cell: ({ fencing }) => t.fencings[fencing ?? ""] ?? fencing },
+  { id: "name", name: c.name, share: 1.6, sortKey: ({ name = "" }) => name, cell: ({ name }) => <a href={urlPath`/hosts/${name}`}>{name}</a> },
+  { id: "state", name: c.state, share: 1.2, sortKey: hostState, cell: (row) => <State state={hostState(row)} /> },
+  { id: "cpu", name: c.cpus, share: 1.2, sortKey: cpu, cell: (row) => <AllocationBar host={row} share={cpu(row)} of={t.of(Number(row.usedCpuMillicores ?? 0) / 1000, Number(row.cpuMillicores ?? 0) / 1000)} /> },
+  { id: "memory", name: c.memory, share: 1.2, wide: true, sortKey: memory, cell: (row) => <AllocationBar host={row} share={memory(row)} of={text.overview.of(mib(row.usedMemoryMib), mib(row.memoryMib))} /> },
+  { id: "disk", name: text.overview.disk, share: 1.2, wide: true, sortKey: disk, cell: (row) => <AllocationBar host={row} share={disk(row)} of={text.overview.of(mib(row.usedDiskMib), mib(row.diskMib))} /> },
+  { id: "vms", name: text.pages.vms ?? "", share: 0.6, number: true, sortKey: ({ vms = 0 }) => vms, cell: ({ vms = 0, name }) => <a href={`/vms?q=${encodeURIComponent(`host:${name}`)}`}>{vms}</a> },
+  { id: "node", name: t.node, share: 0.8, wide: true, sortKey: ({ node = "" }) => node, cell: ({ node }) => node },
+  { id: "fencing", name: t.fencing, share: 0.9, wide: true, sortKey: ({ fencing = "" }) => fencing, cell: ({ fencing }) => t.fencings[fencing ?? ""] ?? fencing },
   { id: "labels", name: c.labels, share: 1.6, wide: true, cell: ({ labels }) => <Labels labels={labels} /> },
 ];
 
@@ -51,10 +51,10 @@ const STATES = (state: string) => (state === "lost" || state === "unattended" ? 
 const NAMES: Names = { state: STATES, node: "node", driver: "driver" };
 
 export function Hosts() {
-  const all = useFullHosts();
+  const all = useHostsWithAllocation();
   const parts = parse(useQuery("q"));
   const rows = all.filter((host) =>
-    passes(parts, {
+    matchesFilter(parts, {
       words: [host.name, hostState(host), host.node, host.driver, t.fencings[host.fencing ?? ""], ...Object.entries(host.labels ?? {}).map((pair) => pair.join("="))].join(" ").toLowerCase(),
       labels: host.labels,
       fields: { state: hostState(host), node: host.node, driver: host.driver },

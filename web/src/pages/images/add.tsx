@@ -1,9 +1,9 @@
 // Adds an image by uploading a local disk. Only the CLI can also download, unpack and convert disks.
 import { useEffect, useId, useRef, useState } from "preact/hooks";
-import { change, question } from "../../api/call";
+import { change, post } from "../../api/call";
 import { uploadDisk } from "../../api/upload";
 import { text } from "../../text/more";
-import { Act } from "../../ui/act";
+import { ActionDialog } from "../../ui/action-dialog";
 import { novacron } from "../../ui/command";
 import { Meter } from "../../ui/meter";
 import { bytes } from "../../ui/units";
@@ -18,7 +18,7 @@ export function AddImage() {
   // Closing the dialog cancels the upload.
   useEffect(() => () => end.current.abort(), []);
   return (
-    <Act
+    <ActionDialog
       title={t.add}
       verb={disk ? t.upload : t.addEmpty}
       fields={[
@@ -28,7 +28,7 @@ export function AddImage() {
       command={({ name, project }) => novacron("image create", [name], { ...(disk ? { disk: disk.name } : { from: "debian:13" }), project })}
       run={async ({ name, project }) => {
         // Validate the name before uploading.
-        await question("/v1/images", { name, project, mutation: { validateOnly: true } });
+        await post("/v1/images", { name, project, mutation: { validateOnly: true } });
         const uploaded = disk && (await uploadDisk(disk, setSent, end.current.signal));
         await change("POST", "/v1/images", { name, project, origin: disk?.name ?? t.empty, ...uploaded });
       }}
@@ -41,7 +41,7 @@ export function AddImage() {
           {t.diskHint}
         </p>
       </div>
-      {disk && sent !== undefined && <Meter label={t.sent} part={sent} whole={disk.size} words={text.overview.of(bytes(sent), bytes(disk.size))} />}
-    </Act>
+      {disk && sent !== undefined && <Meter label={t.sent} part={sent} whole={disk.size} caption={text.overview.of(bytes(sent), bytes(disk.size))} />}
+    </ActionDialog>
   );
 }

@@ -1,18 +1,18 @@
 // The images that VMs boot from.
 import { change } from "../../api/call";
 import type { Image, ListImagesResponse } from "../../api/schema";
-import { may } from "../../api/session";
-import { to, useQuery } from "../../nav/route";
+import { hasRole } from "../../api/session";
+import { urlPath, useQuery } from "../../nav/route";
 import { text } from "../../text/more";
-import { Act } from "../../ui/act";
-import { useAsked } from "../../ui/asked";
+import { ActionDialog } from "../../ui/action-dialog";
+import { useFetch } from "../../ui/fetch";
 import { Command, novacron } from "../../ui/command";
 import { openDialog } from "../../ui/dialog";
 import { Filter } from "../../ui/filter";
 import { Heading } from "../../ui/heading";
 import { type Column, Table } from "../../ui/table";
 import { mib } from "../../ui/units";
-import { parse, passes } from "../vms/filter";
+import { parse, matchesFilter } from "../vms/filter";
 import { AddImage } from "./add";
 
 const t = text.images;
@@ -21,24 +21,24 @@ const c = text.columns;
 /** Deletes an image by id, because a project's image and a shared one may have the same name. */
 function remove({ id, name, project }: Image): void {
   openDialog(
-    <Act
+    <ActionDialog
       title={t.deleteTitle(name)}
       verb={text.form.delete}
       danger
       confirm={name}
       command={() => novacron("image delete", [name], { project })}
-      run={() => change("DELETE", to`/v1/images/${id}`)}
+      run={() => change("DELETE", urlPath`/v1/images/${id}`)}
     >
       <p>{t.deleteEffect}</p>
-    </Act>,
+    </ActionDialog>,
   );
 }
 
 const COLUMNS: Column<Image>[] = [
-  { id: "name", name: c.name, share: 1.6, by: ({ name = "" }) => name, cell: ({ name }) => name },
-  { id: "project", name: c.project, share: 1, wide: true, by: ({ project = "" }) => project, cell: ({ project }) => project || t.all },
-  { id: "size", name: t.size, number: true, share: 0.8, by: ({ diskMib = 0 }) => diskMib, cell: ({ diskMib }) => (diskMib ? mib(diskMib) : "–") },
-  { id: "vms", name: text.pages.vms ?? "", number: true, share: 0.6, by: ({ vms = 0 }) => vms, cell: ({ vms = 0, name }) => <a href={`/vms?q=${encodeURIComponent(`image:${name}`)}`}>{vms}</a> },
+  { id: "name", name: c.name, share: 1.6, sortKey: ({ name = "" }) => name, cell: ({ name }) => name },
+  { id: "project", name: c.project, share: 1, wide: true, sortKey: ({ project = "" }) => project, cell: ({ project }) => project || t.all },
+  { id: "size", name: t.size, number: true, share: 0.8, sortKey: ({ diskMib = 0 }) => diskMib, cell: ({ diskMib }) => (diskMib ? mib(diskMib) : "–") },
+  { id: "vms", name: text.pages.vms ?? "", number: true, share: 0.6, sortKey: ({ vms = 0 }) => vms, cell: ({ vms = 0, name }) => <a href={`/vms?q=${encodeURIComponent(`image:${name}`)}`}>{vms}</a> },
   { id: "copies", name: t.copies, share: 1.2, wide: true, cell: ({ holders }) => holders?.join(", ") },
   { id: "origin", name: t.origin, share: 2.4, wide: true, cell: ({ origin }) => <span class="reason" title={origin}>{origin}</span> },
   {
@@ -46,7 +46,7 @@ const COLUMNS: Column<Image>[] = [
     name: text.operations.actions,
     share: 0.9,
     cell: (image) =>
-      may("operator", image.project ? "anywhere" : "cluster") && (
+      hasRole("operator", image.project ? "anywhere" : "cluster") && (
         <button type="button" class="small danger-text" disabled={Boolean(image.vms)} title={image.vms ? t.inUse : undefined} onClick={() => remove(image)}>
           {text.form.delete}
         </button>
@@ -55,15 +55,15 @@ const COLUMNS: Column<Image>[] = [
 ];
 
 export function Images() {
-  const { value } = useAsked<ListImagesResponse>("/v1/images?page.pageSize=1000", { kinds: ["image", "vm"] });
+  const { value } = useFetch<ListImagesResponse>("/v1/images?page.pageSize=1000", { kinds: ["image", "vm"] });
   const parts = parse(useQuery("q"));
-  const rows = (value?.images ?? []).filter((image) => passes(parts, { words: [image.name, image.project || t.all, image.holders?.join(" "), image.origin, image.id].join(" ").toLowerCase(), fields: { project: image.project } }));
+  const rows = (value?.images ?? []).filter((image) => matchesFilter(parts, { words: [image.name, image.project || t.all, image.holders?.join(" "), image.origin, image.id].join(" ").toLowerCase(), fields: { project: image.project } }));
   return (
     <>
       <Heading
         title={text.pages.images ?? ""}
         actions={
-          may("operator") && (
+          hasRole("operator") && (
             <button type="button" class="main" data-key="c" onClick={() => openDialog(<AddImage />)}>
               {t.add}
             </button>

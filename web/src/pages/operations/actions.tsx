@@ -1,7 +1,7 @@
 // The action buttons for an operation, depending on its status.
 import { abandon, cancel, resume, retry } from "../../act/operation";
 import type { Operation } from "../../api/schema";
-import { may } from "../../api/session";
+import { hasRole } from "../../api/session";
 import { text } from "../../text";
 
 const t = text.operations;
@@ -9,7 +9,7 @@ const t = text.operations;
 export function OperationActions({ operation, small }: { operation: Operation; small?: boolean }) {
   const stuck = operation.status === "stuck";
   // A stuck operation counts as done, but the user can still retry or abandon it.
-  if (!may("operator") || (operation.done && !stuck)) return null;
+  if (!hasRole("operator") || (operation.done && !stuck)) return null;
   const style = small ? "small" : "";
   return (
     <span class="actions">

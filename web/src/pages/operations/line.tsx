@@ -1,9 +1,9 @@
 // A one-line summary of an operation: kind, subject and progress.
 import type { Operation } from "../../api/schema";
-import { to } from "../../nav/route";
+import { urlPath } from "../../nav/route";
 import { text } from "../../text";
 import { HostName } from "../../ui/host-name";
-import { Sign, State } from "../../ui/state";
+import { StateIcon, State } from "../../ui/state";
 import { Time } from "../../ui/time";
 import { percent } from "../../ui/units";
 
@@ -14,7 +14,7 @@ export const operationState = ({ status }: Operation) => (status === "running" ?
 export const operationName = ({ kind, vm, host, volume }: Operation) => [text.kinds[kind] ?? kind, vm || host || volume].filter(Boolean).join(" ");
 
 export function Subject({ operation }: { operation: Operation }) {
-  if (operation.vm) return <a href={to`/vms/${operation.project}/${operation.vm}`}>{operation.vm}</a>;
+  if (operation.vm) return <a href={urlPath`/vms/${operation.project}/${operation.vm}`}>{operation.vm}</a>;
   return operation.host ? <HostName name={operation.host} /> : null;
 }
 
@@ -26,8 +26,8 @@ export function Progress({ operation: { done, progress } }: { operation: Operati
 
 export const OperationLine = ({ operation }: { operation: Operation }) => (
   <span class="operation-line">
-    <Sign state={operationState(operation)} />
-    <a href={to`/operations/${operation.id}`}>{text.kinds[operation.kind ?? ""] ?? operation.kind}</a>
+    <StateIcon state={operationState(operation)} />
+    <a href={urlPath`/operations/${operation.id}`}>{text.kinds[operation.kind ?? ""] ?? operation.kind}</a>
     <Subject operation={operation} />
     <small>
       {text.states[operationState(operation)]} <Progress operation={operation} /> <Time at={operation.endedAt || operation.createdAt} />

@@ -5,17 +5,17 @@ import { session } from "../../api/session";
 import { operations } from "../../live/cluster";
 import { useRows } from "../../live/rows";
 import { setQuery, useQuery } from "../../nav/route";
-import { to } from "../../nav/route";
+import { urlPath } from "../../nav/route";
 import { text } from "../../text";
-import { useAsked } from "../../ui/asked";
+import { useFetch } from "../../ui/fetch";
 import { Command, novacron } from "../../ui/command";
 import { Choices, Filter } from "../../ui/filter";
 import { Heading } from "../../ui/heading";
 import { type Names, selector } from "../../ui/selector";
 import { type Column, Table } from "../../ui/table";
-import { span, Time } from "../../ui/time";
+import { formatDuration, Time } from "../../ui/time";
 import { count } from "../../ui/units";
-import { parse, passes, toggle } from "../vms/filter";
+import { parse, matchesFilter, toggle } from "../vms/filter";
 import { OperationActions } from "./actions";
 import { operationName, operationState, OperationState, Progress, Subject } from "./line";
 
@@ -25,9 +25,9 @@ const STATES = ["underway", "queued", "stuck", "unwinding", "done", "rolled_back
 const took = ({ createdAt = "", endedAt }: Operation) => (endedAt ? Date.parse(endedAt) - Date.parse(createdAt) : 0);
 
 const COLUMNS: Column<Operation>[] = [
-  { id: "kind", name: t.kind, by: ({ kind = "" }) => kind, cell: (row) => <a href={to`/operations/${row.id}`}>{text.kinds[row.kind ?? ""] ?? row.kind}</a> },
-  { id: "of", name: t.of, share: 1.6, by: ({ vm, host }) => vm || host || "", cell: (row) => <Subject operation={row} /> },
-  { id: "state", name: text.columns.state, share: 1.2, by: operationState, cell: (row) => <OperationState operation={row} /> },
+  { id: "kind", name: t.kind, sortKey: ({ kind = "" }) => kind, cell: (row) => <a href={urlPath`/operations/${row.id}`}>{text.kinds[row.kind ?? ""] ?? row.kind}</a> },
+  { id: "of", name: t.of, share: 1.6, sortKey: ({ vm, host }) => vm || host || "", cell: (row) => <Subject operation={row} /> },
+  { id: "state", name: text.columns.state, share: 1.2, sortKey: operationState, cell: (row) => <OperationState operation={row} /> },
   {
     id: "message",
     name: t.message,
@@ -39,8 +39,8 @@ const COLUMNS: Column<Operation>[] = [
       </span>
     ),
   },
-  { id: "created", name: t.asked, share: 0.9, wide: true, by: ({ createdAt = "" }) => createdAt, cell: ({ createdAt }) => <Time at={createdAt} /> },
-  { id: "took", name: t.took, share: 0.7, number: true, wide: true, by: took, cell: (row) => (row.endedAt ? span(took(row)) : "") },
+  { id: "created", name: t.asked, share: 0.9, wide: true, sortKey: ({ createdAt = "" }) => createdAt, cell: ({ createdAt }) => <Time at={createdAt} /> },
+  { id: "took", name: t.took, share: 0.7, number: true, wide: true, sortKey: took, cell: (row) => (row.endedAt ? formatDuration(took(row)) : "") },
   { id: "actions", name: t.actions, share: 1.4, wide: true, cell: (row) => <OperationActions operation={row} small /> },
 ];
 
@@ -50,7 +50,7 @@ export function Operations() {
   const live = useRows(operations);
   const filter = useQuery("q");
   // Older operations, which the live cache does not keep.
-  const older = useAsked<ListOperationsResponse>("/v1/operations?page.pageSize=1000&page.orderBy=created_at%20desc").value?.operations;
+  const older = useFetch<ListOperationsResponse>("/v1/operations?page.pageSize=1000&page.orderBy=created_at%20desc").value?.operations;
   const all = useMemo(() => {
     const known = new Set(live.map(({ id }) => id));
     return [...live, ...(older ?? []).filter(({ id }) => !known.has(id))];
@@ -58,13 +58,13 @@ export function Operations() {
   const parts = parse(filter);
   const state = parts.find(({ field }) => field === "state")?.values[0] ?? "";
   const matching = all.filter((row) =>
-    passes(parts.filter(({ field }) => field !== "state"), {
+    matchesFilter(parts.filter(({ field }) => field !== "state"), {
       words: [row.kind, text.kinds[row.kind ?? ""], text.states[operationState(row)], row.vm, row.host, row.project, row.message, row.id].join(" ").toLowerCase(),
       fields: { vm: row.vm, host: row.host, kind: row.kind, project: row.project },
     }),
   );
   const states = parts.filter(({ field }) => field === "state");
-  const rows = matching.filter((row) => passes(states, { words: "", fields: { state: operationState(row) } }));
+  const rows = matching.filter((row) => matchesFilter(states, { words: "", fields: { state: operationState(row) } }));
   const selected = selector(parts, NAMES, all, rows);
   const choices = STATES.map((value) => ({ value, part: matching.filter((row) => operationState(row) === value).length }))
     .filter(({ part, value }) => part || value === state)
@@ -84,7 +84,7 @@ export function Operations() {
         <Choices name={text.columns.state} current={state} choices={choices} choose={(value) => setQuery({ q: toggle(filter, "state", value) })} />
         {selected !== undefined && <Command line={novacron("operation list", [], { selector: selected })} />}
       </div>
-      <Table name={text.pages.operations ?? ""} columns={COLUMNS} rows={rows} id={({ id = "" }) => id} order="-created" empty={<p>{operations.complete ? t.none : text.vms.loading}</p>} called={operationName} />
+      <Table name={text.pages.operations ?? ""} columns={COLUMNS} rows={rows} id={({ id = "" }) => id} order="-created" empty={<p>{operations.complete ? t.none : text.vms.loading}</p>} rowLabel={operationName} />
       {!session.get()?.project && <Queues />}
     </>
   );
@@ -92,7 +92,7 @@ export function Operations() {
 
 /** How many operations wait for a worker, and how many can run at once. */
 function Queues() {
-  const queues = useAsked<ListQueuesResponse>("/v1/queues", { every: 5000 }).value?.queues ?? [];
+  const queues = useFetch<ListQueuesResponse>("/v1/queues", { pollMs: 5000 }).value?.queues ?? [];
   return (
     <section>
       <h2>{t.queues}</h2>

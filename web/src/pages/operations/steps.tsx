@@ -1,25 +1,25 @@
 // An operation with its steps and how long each took.
 import type { Operation } from "../../api/schema";
-import { to } from "../../nav/route";
+import { urlPath } from "../../nav/route";
 import { useCell } from "../../live/cell";
 import { text } from "../../text";
-import { now, span, Time } from "../../ui/time";
+import { now, formatDuration, Time } from "../../ui/time";
 import { OperationState, Progress } from "./line";
 
 export const Steps = ({ operation }: { operation: Operation }) => (
   <article class="operation">
     <h3>
-      <a href={to`/operations/${operation.id}`}>{text.kinds[operation.kind ?? ""] ?? operation.kind}</a> <OperationState operation={operation} />
+      <a href={urlPath`/operations/${operation.id}`}>{text.kinds[operation.kind ?? ""] ?? operation.kind}</a> <OperationState operation={operation} />
       <small>
         <Time at={operation.createdAt} />
       </small>
     </h3>
-    <Course operation={operation} />
+    <StepList operation={operation} />
   </article>
 );
 
 /** An operation's steps so far, its message and its progress. */
-export function Course({ operation }: { operation: Operation }) {
+export function StepList({ operation }: { operation: Operation }) {
   const time = useCell(now);
   const steps = operation.steps ?? [];
   const end = operation.endedAt ? Date.parse(operation.endedAt) : time;
@@ -30,7 +30,7 @@ export function Course({ operation }: { operation: Operation }) {
           {steps.map((step, index) => (
             <li key={index}>
               <span>{step.name?.replaceAll("_", " ")}</span>
-              <b>{span((steps[index + 1] ? Date.parse(steps[index + 1]?.begunAt ?? "") : end) - Date.parse(step.begunAt ?? ""))}</b>
+              <b>{formatDuration((steps[index + 1] ? Date.parse(steps[index + 1]?.begunAt ?? "") : end) - Date.parse(step.begunAt ?? ""))}</b>
             </li>
           ))}
         </ol>

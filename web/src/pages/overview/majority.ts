@@ -7,18 +7,18 @@ import type { Problem } from "./problems";
 const t = text.majority;
 const RECOVERY = "https://github.com/novacron/novacron/blob/main/docs/backup.md#recover-from-a-lost-majority";
 
-interface Missing {
+interface UnreachableNode {
   node: Node;
   /** When it was last known to run, Unix ms. */
   since?: number;
 }
 
-const about = ({ node, since }: Missing) => t.about(node.name, node.apiAddress, since ? clockTime(since) : "");
+const about = ({ node, since }: UnreachableNode) => t.about(node.name, node.apiAddress, since ? clockTime(since) : "");
 
-export function majorityProblems(cluster: Cluster | undefined, gone: Missing[]): Problem[] {
+export function majorityProblems(cluster: Cluster | undefined, unreachable: UnreachableNode[]): Problem[] {
   const voters = (cluster?.nodes ?? []).filter(({ role }) => role === "leader" || role === "voter");
-  const lost = gone.filter(({ node }) => voters.includes(node));
-  if (!lost.length) return [{ id: "majority", level: "critical", title: t.unheard, advice: t.unheardAdvice, link: [text.problems.show, "/settings/nodes"] }];
+  const lost = unreachable.filter(({ node }) => voters.includes(node));
+  if (!lost.length) return [{ id: "majority", level: "critical", title: t.noQuorum, advice: t.noQuorumAdvice, link: [text.problems.show, "/settings/nodes"] }];
   const needed = Math.floor(voters.length / 2) + 1 - (voters.length - lost.length);
   const names = lost.map(({ node }) => node.name);
   return [

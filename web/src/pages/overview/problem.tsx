@@ -1,13 +1,13 @@
 // One problem, with its actions.
 import { useState } from "preact/hooks";
-import { may } from "../../api/session";
+import { hasRole } from "../../api/session";
 import { acknowledge } from "../../act/alert";
 import { confirmDead } from "../../act/host";
 import { retry } from "../../act/operation";
 import { text } from "../../text";
-import { Deeds } from "../../ui/outdated";
-import { said } from "../../ui/said";
-import { Sign } from "../../ui/state";
+import { ActionGroup } from "../../ui/outdated";
+import { formatMessage } from "../../ui/message";
+import { StateIcon } from "../../ui/state";
 import type { Problem } from "./problems";
 
 export function ProblemRow({ problem }: { problem: Problem }) {
@@ -15,23 +15,23 @@ export function ProblemRow({ problem }: { problem: Problem }) {
   const [copied, setCopied] = useState(false);
   return (
     <li class={`problem ${level}`}>
-      <Sign state={level} />
+      <StateIcon state={level} />
       <div>
         <h2>{title}</h2>
-        <p>{said(advice)}</p>
+        <p>{formatMessage(advice)}</p>
       </div>
-      <Deeds>
-        {confirm && may("admin", "cluster") && (
+      <ActionGroup>
+        {confirm && hasRole("admin", "cluster") && (
           <button type="button" onClick={() => confirmDead(confirm)}>
             {text.hosts.confirm}
           </button>
         )}
-        {Boolean(stuck?.length) && may("operator") && (
+        {Boolean(stuck?.length) && hasRole("operator") && (
           <button type="button" onClick={() => void retry(...(stuck ?? []))}>
             {text.operations.retry}
           </button>
         )}
-        {alert && may("operator", "cluster") && (
+        {alert && hasRole("operator", "cluster") && (
           <button type="button" onClick={() => acknowledge(alert)}>
             {text.alerts.acknowledge}
           </button>
@@ -41,7 +41,7 @@ export function ProblemRow({ problem }: { problem: Problem }) {
             {link[0]}
           </a>
         )}
-      </Deeds>
+      </ActionGroup>
       {copy && (
         <button type="button" onClick={() => void navigator.clipboard.writeText(copy).then(() => setCopied(true))}>
           {copied ? text.command.copied : text.majority.copy}

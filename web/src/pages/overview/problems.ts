@@ -1,11 +1,11 @@
 // Finds problems and groups them by cause: a dead node is one problem, however many alerts it raised.
 import type { Alert, Cluster, Host, Node, Operation, Provider, Vm } from "../../api/schema";
 import { groupBy } from "../../live/group";
-import { missing } from "../../live/known";
-import { to } from "../../nav/route";
+import { unreachableSince } from "../../live/freshness";
+import { urlPath } from "../../nav/route";
 import { text } from "../../text";
-import { waiting } from "../alerts/waiting";
-import { unproven } from "../hosts/load";
+import { needsAttention } from "../alerts/state";
+import { isUnfenced } from "../hosts/load";
 
 export interface Problem {
   id: string;
@@ -25,7 +25,7 @@ export interface Problem {
   alert?: Alert;
 }
 
-export interface Seen {
+export interface ClusterState {
   cluster?: Cluster;
   hosts: Host[];
   vms: Vm[];
@@ -34,7 +34,7 @@ export interface Seen {
   providers: Provider[];
 }
 
-const SILENT_MS = 10_000;
+const UNREACHABLE_MS = 10_000;
 /** Grace period for pending VMs, because every new VM briefly has no host. */
 const PENDING_MS = 10_000;
 
@@ -45,20 +45,20 @@ const list = (address: string): [string, string] => [t.show, address];
  * The nodes that the leader, or else the responding node, cannot reach. A leader has no `silentMs` for a node that was
  * already unreachable before its election.
  */
-export function silentNodes(cluster?: Cluster): Node[] {
-  if (!cluster?.fromLeader) return missing(cluster?.nodes).map(({ node }) => node);
+export function unreachableNodes(cluster?: Cluster): Node[] {
+  if (!cluster?.fromLeader) return unreachableSince(cluster?.nodes).map(({ node }) => node);
   const follows = ({ role }: Node) => role === "voter" || role === "learner";
-  return (cluster.nodes ?? []).filter((node) => follows(node) && !(Number(node.silentMs ?? Infinity) <= SILENT_MS));
+  return (cluster.nodes ?? []).filter((node) => follows(node) && !(Number(node.silentMs ?? Infinity) <= UNREACHABLE_MS));
 }
 
-export function problems(seen: Seen): Problem[] {
-  const stuck = seen.operations.filter(({ status }) => status === "stuck");
-  const guests = vmProblems(seen.vms, stuck);
-  const told = new Set(guests.flatMap((problem) => problem.stuck ?? []));
-  const others = operationProblems(stuck.filter((operation) => !told.has(operation)));
-  const found = [...nodeProblems(seen), ...hostProblems(seen), ...guests, ...others, ...providerProblems(seen.providers)];
-  const broken = new Set(seen.vms.filter(({ phase = "" }) => BROKEN.includes(phase)).map((vm) => nameOf(vm.project, vm.name)));
-  const rest = seen.alerts.filter((alert) => waiting(alert) && !explained(alert, seen, broken));
+export function problems(state: ClusterState): Problem[] {
+  const stuck = state.operations.filter(({ status }) => status === "stuck");
+  const guests = vmProblems(state.vms, stuck);
+  const covered = new Set(guests.flatMap((problem) => problem.stuck ?? []));
+  const others = operationProblems(stuck.filter((operation) => !covered.has(operation)));
+  const found = [...nodeProblems(state), ...hostProblems(state), ...guests, ...others, ...providerProblems(state.providers)];
+  const broken = new Set(state.vms.filter(({ phase = "" }) => BROKEN.includes(phase)).map((vm) => nameOf(vm.project, vm.name)));
+  const rest = state.alerts.filter((alert) => needsAttention(alert) && !isCovered(alert, state, broken));
   return [...found, ...alertProblems(rest)].sort((a, b) => rank(a) - rank(b));
 }
 
@@ -66,42 +66,42 @@ export function problems(seen: Seen): Problem[] {
 const nameOf = (project = "", vm = "") => `${project}/${vm}`;
 const rank = ({ level }: Problem) => (level === "critical" ? 0 : 1);
 
-function nodeProblems({ cluster, hosts, vms }: Seen): Problem[] {
-  const gone = silentNodes(cluster);
-  const last = cluster?.fromLeader && !cluster.losable && (cluster.nodes?.length ?? 0) >= 3;
-  const found = gone.map((node): Problem => {
+function nodeProblems({ cluster, hosts, vms }: ClusterState): Problem[] {
+  const unreachable = unreachableNodes(cluster);
+  const noTolerance = cluster?.fromLeader && !cluster.losable && (cluster.nodes?.length ?? 0) >= 3;
+  const found = unreachable.map((node): Problem => {
     const own = hosts.filter((host) => host.node === node.name && host.status === "lost");
     const only = own.length === 1 ? own[0] : undefined;
     return {
       id: `node ${node.name}`,
       level: "critical",
       title: t.node(node.name ?? ""),
-      advice: t.nodeAdvice(own.length, on(vms, own), Boolean(last)),
+      advice: t.nodeAdvice(own.length, countVmsOn(vms, own), Boolean(noTolerance)),
       link: own.length ? list(`/hosts?q=${encodeURIComponent(`node:${node.name}`)}`) : list("/settings/nodes"),
-      confirm: only && unproven(only) ? only : undefined,
+      confirm: only && isUnfenced(only) ? only : undefined,
     };
   });
   if (cluster && !cluster.leader) found.push({ id: "leader", level: "critical", title: t.leaderless, advice: t.leaderlessAdvice, link: list("/settings/nodes") });
-  else if (last && !gone.length) found.push({ id: "quorum", level: "critical", title: t.quorum, advice: t.quorumAdvice, link: list("/settings/nodes") });
+  else if (noTolerance && !unreachable.length) found.push({ id: "quorum", level: "critical", title: t.quorum, advice: t.quorumAdvice, link: list("/settings/nodes") });
   return found;
 }
 
-const on = (vms: Vm[], hosts: Host[]) => {
+const countVmsOn = (vms: Vm[], hosts: Host[]) => {
   const names = new Set<string | undefined>(hosts.map(({ name }) => name));
   return vms.filter(({ host }) => names.has(host)).length;
 };
 
 /** Reports lost hosts, except those of an unreachable node, which are part of that node's problem. */
-function hostProblems({ cluster, hosts, vms }: Seen): Problem[] {
-  const gone = new Set<string | undefined>(silentNodes(cluster).map(({ name }) => name));
-  const lost = hosts.filter(({ status, node, driver }) => status === "lost" && !gone.has(node) && driver);
+function hostProblems({ cluster, hosts, vms }: ClusterState): Problem[] {
+  const unreachable = new Set<string | undefined>(unreachableNodes(cluster).map(({ name }) => name));
+  const lost = hosts.filter(({ status, node, driver }) => status === "lost" && !unreachable.has(node) && driver);
   return lost.map((host) => ({
     id: `host ${host.id}`,
     level: "critical",
     title: t.host(host.name ?? ""),
-    advice: unproven(host) ? t.hostAdvice(on(vms, [host])) : t.hostEnded(on(vms, [host])),
-    link: [t.open, to`/hosts/${host.name}`],
-    confirm: unproven(host) ? host : undefined,
+    advice: isUnfenced(host) ? t.hostAdvice(countVmsOn(vms, [host])) : t.hostEnded(countVmsOn(vms, [host])),
+    link: [t.open, urlPath`/hosts/${host.name}`],
+    confirm: isUnfenced(host) ? host : undefined,
   }));
 }
 
@@ -121,7 +121,7 @@ function grouped(vms: Vm[], phase: "pending" | "failed", stuck: Operation[]): Pr
     level: phase === "failed" ? "critical" : "warning",
     title: t[phase](same.length, same[0]?.name ?? ""),
     advice: reason || t.noReason,
-    link: same.length === 1 ? [t.why, to`/vms/${same[0]?.project}/${same[0]?.name}/placement`] : list(`/vms?q=state:${phase}`),
+    link: same.length === 1 ? [t.why, urlPath`/vms/${same[0]?.project}/${same[0]?.name}/placement`] : list(`/vms?q=state:${phase}`),
     stuck: same.flatMap(({ project, name }) => operations.get(nameOf(project, name)) ?? []),
   }));
 }
@@ -132,7 +132,7 @@ function operationProblems(stuck: Operation[]): Problem[] {
     level: "critical",
     title: t.stuck(text.kinds[operation.kind ?? ""] ?? "", operation.vm || operation.host || ""),
     advice: operation.message || t.noReason,
-    link: [t.open, to`/operations/${operation.id}`],
+    link: [t.open, urlPath`/operations/${operation.id}`],
     stuck: [operation],
   }));
 }
@@ -145,7 +145,7 @@ function providerProblems(providers: Provider[]): Problem[] {
       level: "warning",
       title: t.provider(provider.name ?? "", text.states[provider.status ?? ""] ?? ""),
       advice: provider.message ?? "",
-      link: [t.open, to`/providers/${provider.name}`],
+      link: [t.open, urlPath`/providers/${provider.name}`],
     }));
 }
 
@@ -153,14 +153,14 @@ const CLUSTER_RULES = ["quorum-at-risk", "node-silent", "operation-stuck"];
 const BROKEN = ["pending", "failed", "unknown"];
 
 /** Whether another problem already covers an alert. */
-function explained({ of, name, project, rule = "" }: Alert, { hosts, cluster, providers }: Seen, broken: Set<string>): boolean {
+function isCovered({ of, name, project, rule = "" }: Alert, { hosts, cluster, providers }: ClusterState, broken: Set<string>): boolean {
   switch (of) {
     case "host":
       return hosts.some((host) => host.name === name && host.status === "lost");
     case "vm":
       return broken.has(nameOf(project, name));
     case "node":
-      return silentNodes(cluster).some((node) => node.name === name);
+      return unreachableNodes(cluster).some((node) => node.name === name);
     case "provider":
       return providers.some((provider) => provider.name === name && provider.status !== "ready");
     default:

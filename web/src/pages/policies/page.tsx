@@ -1,11 +1,11 @@
 // Migration policies: how the VMs of a project or with a label are migrated.
 import { change } from "../../api/call";
 import type { ListMigrationPoliciesResponse, MigrationPolicy } from "../../api/schema";
-import { may } from "../../api/session";
-import { to } from "../../nav/route";
+import { hasRole } from "../../api/session";
+import { urlPath } from "../../nav/route";
 import { text } from "../../text/more";
-import { Act } from "../../ui/act";
-import { useAsked } from "../../ui/asked";
+import { ActionDialog } from "../../ui/action-dialog";
+import { useFetch } from "../../ui/fetch";
 import { Command, novacron } from "../../ui/command";
 import { openDialog } from "../../ui/dialog";
 import { Labels } from "../../ui/facts";
@@ -23,7 +23,7 @@ const fields = (policy: MigrationPolicy): FieldSpec[] => [
   { name: "bandwidth", label: t.bandwidth, kind: "number", value: String(policy.bandwidthMibPerSecond || ""), hint: t.bandwidthHint, path: "bandwidthMibPerSecond" },
   { name: "downtime", label: t.downtime, kind: "number", value: String(policy.downtimeMs || ""), hint: t.downtimeHint, path: "downtimeMs" },
   { name: "connections", label: t.connections, kind: "number", value: String(policy.connections || "") },
-  { name: "whenSilent", label: t.whenSilent, kind: "select", options: t.silents, value: policy.whenSilent || "stay" },
+  { name: "whenSilent", label: t.whenUnresponsive, kind: "select", options: t.unresponsiveOptions, value: policy.whenSilent || "stay" },
   { name: "neverSlowDown", label: t.neverSlowDown, kind: "check", value: policy.neverSlowDown ? "true" : "" },
 ];
 
@@ -31,7 +31,7 @@ const seconds = (ms?: string) => ms && Math.ceil(Number(ms) / 1000);
 
 function set(policy: MigrationPolicy = {}): void {
   openDialog(
-    <Act
+    <ActionDialog
       title={policy.name ? t.change(policy.name) : t.add}
       verb={text.form.save}
       fields={fields(policy)}
@@ -52,7 +52,7 @@ function set(policy: MigrationPolicy = {}): void {
         })
       }
       run={(v) =>
-        change("PUT", to`/v1/migration-policies/${v.name}`, {
+        change("PUT", urlPath`/v1/migration-policies/${v.name}`, {
           // Keep the fields that the form does not show.
           policy: {
             ...policy,
@@ -72,14 +72,14 @@ function set(policy: MigrationPolicy = {}): void {
 
 function remove({ name = "" }: MigrationPolicy): void {
   openDialog(
-    <Act title={t.delete(name)} verb={text.form.delete} danger confirm={name} command={() => novacron("migration-policy delete", [name])} run={() => change("DELETE", to`/v1/migration-policies/${name}`)}>
+    <ActionDialog title={t.delete(name)} verb={text.form.delete} danger confirm={name} command={() => novacron("migration-policy delete", [name])} run={() => change("DELETE", urlPath`/v1/migration-policies/${name}`)}>
       <p>{t.deleteEffect}</p>
-    </Act>,
+    </ActionDialog>,
   );
 }
 
 const COLUMNS: Column<MigrationPolicy>[] = [
-  { id: "name", name: text.columns.name, by: ({ name = "" }) => name, cell: ({ name }) => name },
+  { id: "name", name: text.columns.name, sortKey: ({ name = "" }) => name, cell: ({ name }) => name },
   { id: "applies", name: t.applies, share: 1.8, cell: ({ project, labels }) => <>{project || t.all} <Labels labels={labels} /></> },
   { id: "bandwidth", name: t.bandwidth, number: true, wide: true, cell: ({ bandwidthMibPerSecond }) => bandwidthMibPerSecond || t.unlimited },
   { id: "downtime", name: t.downtime, number: true, wide: true, cell: ({ downtimeMs }) => downtimeMs || 300 },
@@ -87,7 +87,7 @@ const COLUMNS: Column<MigrationPolicy>[] = [
     id: "actions",
     name: text.operations.actions,
     cell: (policy) =>
-      may("admin", "cluster") && (
+      hasRole("admin", "cluster") && (
         <span class="actions">
           <button type="button" class="small" onClick={() => set(policy)}>
             {text.vm.change}
@@ -101,13 +101,13 @@ const COLUMNS: Column<MigrationPolicy>[] = [
 ];
 
 export function Policies() {
-  const { value } = useAsked<ListMigrationPoliciesResponse>("/v1/migration-policies?page.pageSize=1000", { kinds: ["migration policy"] });
+  const { value } = useFetch<ListMigrationPoliciesResponse>("/v1/migration-policies?page.pageSize=1000", { kinds: ["migration policy"] });
   return (
     <>
       <Heading
         title={text.pages.policies ?? ""}
         actions={
-          may("admin", "cluster") && (
+          hasRole("admin", "cluster") && (
             <button type="button" class="main" data-key="c" onClick={() => set()}>
               {t.add}
             </button>

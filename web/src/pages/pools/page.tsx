@@ -2,9 +2,9 @@
 import type { ListPoolsResponse, Pool } from "../../api/schema";
 import { vms } from "../../live/cluster";
 import { useRows } from "../../live/rows";
-import { to } from "../../nav/route";
+import { urlPath } from "../../nav/route";
 import { text } from "../../text/more";
-import { useAsked } from "../../ui/asked";
+import { useFetch } from "../../ui/fetch";
 import { Command, novacron } from "../../ui/command";
 import { Heading } from "../../ui/heading";
 import { Bar } from "../../ui/meter";
@@ -27,23 +27,23 @@ const Used = ({ share }: { share?: number }) =>
   );
 
 const columns = (guests: Map<string, number>): Column<Pool>[] => [
-  { id: "name", name: text.columns.name, share: 1.4, by: ({ name }) => name, cell: ({ name }) => name },
-  { id: "used", name: t.used, by: (pool) => used(pool) ?? 0, cell: (pool) => <Used share={used(pool)} /> },
-  { id: "free", name: t.free, number: true, by: ({ freeMib = "0" }) => Number(freeMib), cell: ({ freeMib }) => (freeMib ? mib(freeMib) : "–") },
-  { id: "size", name: t.size, number: true, wide: true, by: ({ sizeMib = "0" }) => Number(sizeMib), cell: ({ sizeMib }) => (sizeMib ? mib(sizeMib) : "–") },
-  { id: "booked", name: t.booked, number: true, wide: true, by: ({ bookedMib = "0" }) => Number(bookedMib), cell: ({ bookedMib }) => <span title={t.bookedHint}>{mib(bookedMib)}</span> },
-  { id: "vms", name: text.pages.vms ?? "", number: true, share: 0.6, by: ({ name }) => guests.get(name) ?? 0, cell: ({ name }) => guests.get(name) ?? 0 },
+  { id: "name", name: text.columns.name, share: 1.4, sortKey: ({ name }) => name, cell: ({ name }) => name },
+  { id: "used", name: t.used, sortKey: (pool) => used(pool) ?? 0, cell: (pool) => <Used share={used(pool)} /> },
+  { id: "free", name: t.free, number: true, sortKey: ({ freeMib = "0" }) => Number(freeMib), cell: ({ freeMib }) => (freeMib ? mib(freeMib) : "–") },
+  { id: "size", name: t.size, number: true, wide: true, sortKey: ({ sizeMib = "0" }) => Number(sizeMib), cell: ({ sizeMib }) => (sizeMib ? mib(sizeMib) : "–") },
+  { id: "booked", name: t.allocated, number: true, wide: true, sortKey: ({ bookedMib = "0" }) => Number(bookedMib), cell: ({ bookedMib }) => <span title={t.allocatedHint}>{mib(bookedMib)}</span> },
+  { id: "vms", name: text.pages.vms ?? "", number: true, share: 0.6, sortKey: ({ name }) => guests.get(name) ?? 0, cell: ({ name }) => guests.get(name) ?? 0 },
   {
     id: "hosts",
     name: t.reached,
     share: 3,
     wide: true,
-    by: ({ hosts = [] }) => hosts.length,
+    sortKey: ({ hosts = [] }) => hosts.length,
     cell: ({ hosts = [] }) => (
       <span class="reason" title={hosts.join(", ")}>
         {t.hosts(hosts.length)}{" "}
         {hosts.map((host) => (
-          <a key={host} href={to`/hosts/${host}`}>
+          <a key={host} href={urlPath`/hosts/${host}`}>
             {host}{" "}
           </a>
         ))}
@@ -53,7 +53,7 @@ const columns = (guests: Map<string, number>): Column<Pool>[] => [
 ];
 
 export function Pools() {
-  const { value } = useAsked<ListPoolsResponse>("/v1/pools?page.pageSize=1000", { kinds: ["pool", "host", "volume", "vm"], calm: 5000 });
+  const { value } = useFetch<ListPoolsResponse>("/v1/pools?page.pageSize=1000", { kinds: ["pool", "host", "volume", "vm"], minIntervalMs: 5000 });
   const guests = new Map<string, number>();
   for (const { spec } of useRows(vms)) if (spec.pool) guests.set(spec.pool, (guests.get(spec.pool) ?? 0) + 1);
   return (

@@ -2,16 +2,16 @@
 import { useState } from "preact/hooks";
 import { change, get } from "../../api/call";
 import type { ListProvidersResponse, Project, RentOffer } from "../../api/schema";
-import { to } from "../../nav/route";
+import { urlPath } from "../../nav/route";
 import { text } from "../../text/more";
-import { Act } from "../../ui/act";
-import { useAsked } from "../../ui/asked";
+import { ActionDialog } from "../../ui/action-dialog";
+import { useFetch } from "../../ui/fetch";
 import { novacron } from "../../ui/command";
 import { openDialog } from "../../ui/dialog";
 import type { Values } from "../../ui/draft";
 import type { FieldSpec } from "../../ui/field";
-import { merging } from "../../ui/merge";
-import { toMib, typed } from "../../ui/units";
+import { saveWithMerge } from "../../ui/merge";
+import { toMib, sizeInput } from "../../ui/units";
 
 const t = text.projects;
 const words = (typed = "") => typed.split(/[\s,]+/).filter(Boolean);
@@ -22,8 +22,8 @@ const micros = (price = "") => String(Math.round(Number(price) * 1e6));
 const fields = ({ quota = {}, offers = {}, isolated }: Project): FieldSpec[] => [
   { name: "vms", label: text.pages.vms ?? "", kind: "number", value: quota.vms },
   { name: "vcpus", label: text.columns.cpus, kind: "number", value: quota.vcpus },
-  { name: "memory", label: text.columns.memory, kind: "size", value: quota.memoryMib && typed(quota.memoryMib), path: "memoryMib" },
-  { name: "disk", label: text.overview.disk, kind: "size", value: quota.diskMib && typed(quota.diskMib), path: "diskMib" },
+  { name: "memory", label: text.columns.memory, kind: "size", value: quota.memoryMib && sizeInput(quota.memoryMib), path: "memoryMib" },
+  { name: "disk", label: text.overview.disk, kind: "size", value: quota.diskMib && sizeInput(quota.diskMib), path: "diskMib" },
   { name: "operations", label: text.pages.operations ?? "", kind: "number", value: quota.operations },
   { name: "bridges", label: t.bridges, value: offers.bridges?.join(" "), hint: t.wordsHint },
   { name: "pools", label: text.pages.pools ?? "", value: offers.pools?.join(" ") },
@@ -51,7 +51,7 @@ const rents = (providers: string[], v: Values): RentOffer[] =>
 const cli = ({ provider, vmPriceMaxMicrosPerHour, priceMaxMicrosPerHour }: RentOffer) => `${provider}=${price(vmPriceMaxMicrosPerHour)}/h,${price(priceMaxMicrosPerHour)}/h`;
 
 const update = (providers: string[], project: Project, v: Values) =>
-  change("PATCH", to`/v1/projects/${project.name}`, {
+  change("PATCH", urlPath`/v1/projects/${project.name}`, {
     etag: project.etag,
     isolated: v.isolated === "true",
     quota: { vms: v.vms || undefined, vcpus: v.vcpus || undefined, memoryMib: size(v.memory), diskMib: size(v.disk), operations: v.operations || undefined },
@@ -61,15 +61,15 @@ const update = (providers: string[], project: Project, v: Values) =>
 function Limits({ project, providers }: { project: Project; providers: string[] }) {
   const name = project.name ?? "";
   const [save] = useState(() =>
-    merging<Project>({
+    saveWithMerge<Project>({
       shown: project,
-      read: () => get<Project>(to`/v1/projects/${name}`),
+      read: () => get<Project>(urlPath`/v1/projects/${name}`),
       fields: (row) => [...fields(row), ...rentFields(providers, row)],
       send: (row, values) => update(providers, row, values),
     }),
   );
   return (
-    <Act
+    <ActionDialog
       title={t.limitsTitle(name)}
       verb={text.form.save}
       fields={fields(project)}
@@ -91,13 +91,13 @@ function Limits({ project, providers }: { project: Project; providers: string[] 
       run={save}
     >
       <p>{t.emptyHint}</p>
-    </Act>
+    </ActionDialog>
   );
 }
 
 /** Waits for the list of providers, because the form has fields for each. */
 function Loading({ project }: { project: Project }) {
-  const { value, error } = useAsked<ListProvidersResponse>("/v1/providers?page.pageSize=1000");
+  const { value, error } = useFetch<ListProvidersResponse>("/v1/providers?page.pageSize=1000");
   if (!value && error === undefined) return null;
   const offered = project.offers?.providers?.map(({ provider = "" }) => provider) ?? [];
   return <Limits project={project} providers={[...new Set([...(value?.providers ?? []).map(({ name = "" }) => name), ...offered])]} />;

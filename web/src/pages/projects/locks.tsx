@@ -1,42 +1,42 @@
 // The locks that are held in a project.
 import { change } from "../../api/call";
 import type { ListLocksResponse, Lock } from "../../api/schema";
-import { may } from "../../api/session";
-import { to } from "../../nav/route";
+import { hasRole } from "../../api/session";
+import { urlPath } from "../../nav/route";
 import { text } from "../../text/more";
-import { Act } from "../../ui/act";
-import { useAsked } from "../../ui/asked";
+import { ActionDialog } from "../../ui/action-dialog";
+import { useFetch } from "../../ui/fetch";
 import { inProject, novacron } from "../../ui/command";
 import { openDialog } from "../../ui/dialog";
 import { type Column, Table } from "../../ui/table";
-import { span } from "../../ui/time";
+import { formatDuration } from "../../ui/time";
 
 const t = text.locks;
 
 function release({ name = "", project, fence, owner = "" }: Lock): void {
   openDialog(
-    <Act
+    <ActionDialog
       title={t.releaseTitle(name)}
       verb={t.release}
       danger
       command={() => novacron("lock release", [name, fence], { project: inProject(project) })}
-      run={() => change("POST", to`/v1/projects/${project}/locks/${name}` + ":release", { fence })}
+      run={() => change("POST", urlPath`/v1/projects/${project}/locks/${name}` + ":release", { fence })}
     >
       <p>{t.releaseEffect(owner)}</p>
-    </Act>,
+    </ActionDialog>,
   );
 }
 
 const COLUMNS: Column<Lock>[] = [
-  { id: "name", name: text.columns.name, by: ({ name = "" }) => name, cell: ({ name }) => name },
-  { id: "owner", name: t.owner, by: ({ owner = "" }) => owner, cell: ({ owner }) => owner },
-  { id: "left", name: t.left, cell: ({ leftMs }) => span(Number(leftMs ?? 0)) },
+  { id: "name", name: text.columns.name, sortKey: ({ name = "" }) => name, cell: ({ name }) => name },
+  { id: "owner", name: t.owner, sortKey: ({ owner = "" }) => owner, cell: ({ owner }) => owner },
+  { id: "left", name: t.left, cell: ({ leftMs }) => formatDuration(Number(leftMs ?? 0)) },
   { id: "waiters", name: t.waiters, wide: true, cell: ({ waiters }) => waiters?.join(", ") },
   {
     id: "actions",
     name: text.operations.actions,
     cell: (lock) =>
-      may("operator") && (
+      hasRole("operator") && (
         <button type="button" class="small danger-text" onClick={() => release(lock)}>
           {t.release}
         </button>
@@ -45,12 +45,12 @@ const COLUMNS: Column<Lock>[] = [
 ];
 
 export function Locks({ project }: { project: string }) {
-  const locks = useAsked<ListLocksResponse>(to`/v1/projects/${project}/locks` + "?page.pageSize=1000", { kinds: ["lock"] }).value?.locks ?? [];
+  const locks = useFetch<ListLocksResponse>(urlPath`/v1/projects/${project}/locks` + "?page.pageSize=1000", { kinds: ["lock"] }).value?.locks ?? [];
   if (!locks.length) return null;
   return (
     <section>
       <h2>{t.title}</h2>
-      <Table minor name={t.title} columns={COLUMNS} rows={locks} id={({ name = "" }) => name} order="name" />
+      <Table secondary name={t.title} columns={COLUMNS} rows={locks} id={({ name = "" }) => name} order="name" />
     </section>
   );
 }

@@ -1,11 +1,11 @@
 // All projects, with their usage and quota.
 import { change } from "../../api/call";
 import type { ListProjectsResponse, Project } from "../../api/schema";
-import { may } from "../../api/session";
-import { to } from "../../nav/route";
+import { hasRole } from "../../api/session";
+import { urlPath } from "../../nav/route";
 import { text } from "../../text/more";
-import { Act } from "../../ui/act";
-import { useAsked } from "../../ui/asked";
+import { ActionDialog } from "../../ui/action-dialog";
+import { useFetch } from "../../ui/fetch";
 import { Command, novacron } from "../../ui/command";
 import { openDialog } from "../../ui/dialog";
 import { Heading } from "../../ui/heading";
@@ -15,19 +15,19 @@ import { count, mib } from "../../ui/units";
 const t = text.projects;
 
 /** Formats a usage, with its limit if there is one. */
-const of = (used: string, most?: string) => (most ? text.overview.of(used, most) : used);
+const of = (used: string, limit?: string) => (limit ? text.overview.of(used, limit) : used);
 
 const COLUMNS: Column<Project>[] = [
-  { id: "name", name: text.columns.name, share: 1.5, by: ({ name = "" }) => name, cell: ({ name }) => <a href={to`/projects/${name}`}>{name}</a> },
-  { id: "vms", name: text.pages.vms ?? "", number: true, by: ({ vms = 0 }) => vms, cell: ({ usage, quota }) => of(count(usage?.vms), quota?.vms && count(quota.vms)) },
-  { id: "cpus", name: text.columns.cpus, number: true, by: ({ usage }) => Number(usage?.vcpus ?? 0), cell: ({ usage, quota }) => of(count(usage?.vcpus), quota?.vcpus && count(quota.vcpus)) },
-  { id: "memory", name: text.columns.memory, number: true, wide: true, by: ({ usage }) => Number(usage?.memoryMib ?? 0), cell: ({ usage, quota }) => of(mib(usage?.memoryMib), quota?.memoryMib && mib(quota.memoryMib)) },
-  { id: "disk", name: text.overview.disk, number: true, wide: true, by: ({ usage }) => Number(usage?.diskMib ?? 0), cell: ({ usage, quota }) => of(mib(usage?.diskMib), quota?.diskMib && mib(quota.diskMib)) },
+  { id: "name", name: text.columns.name, share: 1.5, sortKey: ({ name = "" }) => name, cell: ({ name }) => <a href={urlPath`/projects/${name}`}>{name}</a> },
+  { id: "vms", name: text.pages.vms ?? "", number: true, sortKey: ({ vms = 0 }) => vms, cell: ({ usage, quota }) => of(count(usage?.vms), quota?.vms && count(quota.vms)) },
+  { id: "cpus", name: text.columns.cpus, number: true, sortKey: ({ usage }) => Number(usage?.vcpus ?? 0), cell: ({ usage, quota }) => of(count(usage?.vcpus), quota?.vcpus && count(quota.vcpus)) },
+  { id: "memory", name: text.columns.memory, number: true, wide: true, sortKey: ({ usage }) => Number(usage?.memoryMib ?? 0), cell: ({ usage, quota }) => of(mib(usage?.memoryMib), quota?.memoryMib && mib(quota.memoryMib)) },
+  { id: "disk", name: text.overview.disk, number: true, wide: true, sortKey: ({ usage }) => Number(usage?.diskMib ?? 0), cell: ({ usage, quota }) => of(mib(usage?.diskMib), quota?.diskMib && mib(quota.diskMib)) },
 ];
 
 function create(): void {
   openDialog(
-    <Act
+    <ActionDialog
       title={t.add}
       verb={t.add}
       fields={[{ name: "name", label: text.columns.name, required: true }]}
@@ -35,18 +35,18 @@ function create(): void {
       run={({ name }) => change("POST", "/v1/projects", { name })}
     >
       <p>{t.what}</p>
-    </Act>,
+    </ActionDialog>,
   );
 }
 
 export function Projects() {
-  const { value } = useAsked<ListProjectsResponse>("/v1/projects?page.pageSize=1000", { kinds: ["project", "vm"] });
+  const { value } = useFetch<ListProjectsResponse>("/v1/projects?page.pageSize=1000", { kinds: ["project", "vm"] });
   return (
     <>
       <Heading
         title={text.pages.projects ?? ""}
         actions={
-          may("admin", "cluster") && (
+          hasRole("admin", "cluster") && (
             <button type="button" class="main" data-key="c" onClick={create}>
               {t.add}
             </button>

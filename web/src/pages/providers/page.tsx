@@ -1,10 +1,10 @@
 // All providers, with their rented machines and cost.
 import type { Currency, DataKey, ListProvidersResponse, Provider } from "../../api/schema";
 import { addProvider, setCurrency } from "../../act/provider";
-import { may } from "../../api/session";
-import { to } from "../../nav/route";
+import { hasRole } from "../../api/session";
+import { urlPath } from "../../nav/route";
 import { text } from "../../text/more";
-import { useAsked } from "../../ui/asked";
+import { useFetch } from "../../ui/fetch";
 import { Command, novacron } from "../../ui/command";
 import { Heading } from "../../ui/heading";
 import { State } from "../../ui/state";
@@ -15,20 +15,20 @@ const t = text.providers;
 const cost = ({ priceMicrosPerHour = "0" }: Provider) => Number(priceMicrosPerHour);
 
 const COLUMNS: Column<Provider>[] = [
-  { id: "name", name: text.columns.name, share: 1.4, by: ({ name = "" }) => name, cell: ({ name }) => <a href={to`/providers/${name}`}>{name}</a> },
-  { id: "state", name: text.columns.state, by: ({ status = "" }) => status, cell: ({ status }) => <State state={status} /> },
-  { id: "kind", name: t.kind, wide: true, by: ({ kind = "" }) => kind, cell: ({ kind }) => kind },
-  { id: "machines", name: t.machines, number: true, share: 0.8, by: ({ machines = 0 }) => machines, cell: ({ machines }) => count(machines) },
-  { id: "cpus", name: text.columns.cpus, number: true, wide: true, by: ({ vcpus = 0 }) => vcpus, cell: ({ vcpus, vcpusMax }) => text.overview.of(count(vcpus), count(vcpusMax)) },
-  { id: "cost", name: t.cost, number: true, share: 1.2, by: cost, cell: (row) => perHour(cost(row)) },
+  { id: "name", name: text.columns.name, share: 1.4, sortKey: ({ name = "" }) => name, cell: ({ name }) => <a href={urlPath`/providers/${name}`}>{name}</a> },
+  { id: "state", name: text.columns.state, sortKey: ({ status = "" }) => status, cell: ({ status }) => <State state={status} /> },
+  { id: "kind", name: t.kind, wide: true, sortKey: ({ kind = "" }) => kind, cell: ({ kind }) => kind },
+  { id: "machines", name: t.machines, number: true, share: 0.8, sortKey: ({ machines = 0 }) => machines, cell: ({ machines }) => count(machines) },
+  { id: "cpus", name: text.columns.cpus, number: true, wide: true, sortKey: ({ vcpus = 0 }) => vcpus, cell: ({ vcpus, vcpusMax }) => text.overview.of(count(vcpus), count(vcpusMax)) },
+  { id: "cost", name: t.cost, number: true, share: 1.2, sortKey: cost, cell: (row) => perHour(cost(row)) },
   { id: "month", name: t.month, number: true, wide: true, cell: (row) => perMonth(cost(row)) },
   { id: "most", name: t.most, number: true, wide: true, cell: ({ priceMaxMicrosPerHour }) => perHour(priceMaxMicrosPerHour) },
 ];
 
 export function Providers() {
-  const { value } = useAsked<ListProvidersResponse>("/v1/providers?page.pageSize=1000", { kinds: ["provider", "vm"] });
-  const key = useAsked<DataKey>(may("admin", "cluster") ? "/v1/data-key" : undefined, { kinds: ["data key"] }).value;
-  const currency = useAsked<Currency>("/v1/currency", { kinds: ["provider", "currency"] }).value;
+  const { value } = useFetch<ListProvidersResponse>("/v1/providers?page.pageSize=1000", { kinds: ["provider", "vm"] });
+  const key = useFetch<DataKey>(hasRole("admin", "cluster") ? "/v1/data-key" : undefined, { kinds: ["data key"] }).value;
+  const currency = useFetch<Currency>("/v1/currency", { kinds: ["provider", "currency"] }).value;
   const rows = value?.providers ?? [];
   const total = rows.reduce((sum, row) => sum + cost(row), 0);
   return (
@@ -36,7 +36,7 @@ export function Providers() {
       <Heading
         title={text.pages.providers ?? ""}
         actions={
-          may("admin", "cluster") && (
+          hasRole("admin", "cluster") && (
             <>
               {currency && (
                 <button type="button" onClick={() => setCurrency(currency)}>

@@ -1,52 +1,52 @@
 // The cluster's nodes: role, replication lag and reachability.
-import { change, question } from "../../api/call";
+import { change, post } from "../../api/call";
 import type { Node, TransferLeaderResponse } from "../../api/schema";
-import { may } from "../../api/session";
+import { hasRole } from "../../api/session";
 import { useCell } from "../../live/cell";
-import { cluster } from "../../live/known";
-import { to } from "../../nav/route";
-import { say } from "../../shell/notice";
+import { cluster } from "../../live/freshness";
+import { urlPath } from "../../nav/route";
+import { showNotice } from "../../shell/notice";
 import { text } from "../../text/more";
-import { Act } from "../../ui/act";
+import { ActionDialog } from "../../ui/action-dialog";
 import { Command, novacron } from "../../ui/command";
 import { openDialog } from "../../ui/dialog";
 import { State } from "../../ui/state";
 import { type Column, Table } from "../../ui/table";
-import { span } from "../../ui/time";
+import { formatDuration } from "../../ui/time";
 import { count, percent } from "../../ui/units";
-import { silentNodes } from "../overview/problems";
+import { unreachableNodes } from "../overview/problems";
 
 const t = text.nodes;
 
-function lead({ name = "" }: Node): void {
+function transferLeader({ name = "" }: Node): void {
   openDialog(
-    <Act
+    <ActionDialog
       title={t.leadTitle(name)}
       verb={t.lead}
       command={() => novacron("cluster transfer-leader", [name])}
       run={async () => {
-        const { leader } = await question<TransferLeaderResponse>("/v1/cluster:transferLeader", { node: name });
-        say(t.leads(leader ?? name));
+        const { leader } = await post<TransferLeaderResponse>("/v1/cluster:transferLeader", { node: name });
+        showNotice(t.leads(leader ?? name));
       }}
     >
       <p>{t.leadEffect}</p>
-    </Act>,
+    </ActionDialog>,
   );
 }
 
 function remove({ name = "" }: Node): void {
   openDialog(
-    <Act title={t.removeTitle(name)} verb={t.remove} danger confirm={name} command={() => novacron("cluster remove", [name])} run={() => change("DELETE", to`/v1/cluster/nodes/${name}`)}>
+    <ActionDialog title={t.removeTitle(name)} verb={t.remove} danger confirm={name} command={() => novacron("cluster remove", [name])} run={() => change("DELETE", urlPath`/v1/cluster/nodes/${name}`)}>
       <p>{t.removeEffect}</p>
-    </Act>,
+    </ActionDialog>,
   );
 }
 
-const silent = (node: Node) => silentNodes(cluster.get()).includes(node);
+const isUnreachable = (node: Node) => unreachableNodes(cluster.get()).includes(node);
 
 const COLUMNS: Column<Node>[] = [
-  { id: "name", name: text.columns.name, by: ({ name = "" }) => name, cell: ({ name }) => name },
-  { id: "state", name: text.columns.state, share: 1.3, cell: (row) => (silent(row) ? <State state="silent" word={row.silentMs && t.silent(span(Number(row.silentMs)))} /> : <State state={row.role} />) },
+  { id: "name", name: text.columns.name, sortKey: ({ name = "" }) => name, cell: ({ name }) => name },
+  { id: "state", name: text.columns.state, share: 1.3, cell: (row) => (isUnreachable(row) ? <State state="silent" word={row.silentMs && t.silent(formatDuration(Number(row.silentMs)))} /> : <State state={row.role} />) },
   { id: "behind", name: t.behind, number: true, wide: true, cell: ({ behind }) => (behind === undefined ? "–" : count(behind)) },
   { id: "disk", name: text.overview.disk, number: true, share: 0.7, wide: true, cell: ({ diskUsedPercent }) => percent(diskUsedPercent ?? 0, 100) },
   { id: "address", name: t.address, share: 1.5, wide: true, cell: ({ apiAddress }) => apiAddress },
@@ -56,10 +56,10 @@ const COLUMNS: Column<Node>[] = [
     name: text.operations.actions,
     share: 1.6,
     cell: (row) =>
-      may("admin", "cluster") && (
+      hasRole("admin", "cluster") && (
         <span class="actions">
-          {row.role === "voter" && !silent(row) && (
-            <button type="button" class="small" onClick={() => lead(row)}>
+          {row.role === "voter" && !isUnreachable(row) && (
+            <button type="button" class="small" onClick={() => transferLeader(row)}>
               {t.lead}
             </button>
           )}
@@ -74,17 +74,17 @@ const COLUMNS: Column<Node>[] = [
 ];
 
 export function Nodes() {
-  const known = useCell(cluster);
-  const untaken = (known?.nodes ?? []).flatMap((node) => Object.entries(node.hostsNotTakenUp ?? {}).map(([host, why]) => t.notTakenUp(node.name ?? "", host, why)));
+  const clusterInfo = useCell(cluster);
+  const undrivenHosts = (clusterInfo?.nodes ?? []).flatMap((node) => Object.entries(node.hostsNotTakenUp ?? {}).map(([host, reason]) => t.undrivenHost(node.name ?? "", host, reason)));
   return (
     <>
-      <p class="hint">{known?.fromLeader ? t.losable(known.losable ?? 0) : t.leaderless}</p>
-      {untaken.map((line) => (
+      <p class="hint">{clusterInfo?.fromLeader ? t.tolerance(clusterInfo.losable ?? 0) : t.leaderless}</p>
+      {undrivenHosts.map((line) => (
         <p key={line} class="message">
           {line}
         </p>
       ))}
-      <Table name={text.settings.parts.nodes} columns={COLUMNS} rows={known?.nodes ?? []} id={({ id = "" }) => id} order="name" />
+      <Table name={text.settings.parts.nodes} columns={COLUMNS} rows={clusterInfo?.nodes ?? []} id={({ id = "" }) => id} order="name" />
       <Command line={novacron("cluster status")} />
       <p class="hint">
         {t.backup} <a href="/access">{t.join}</a>

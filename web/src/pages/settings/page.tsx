@@ -1,66 +1,66 @@
 // Settings of the running cluster, its nodes, and the key of its secrets.
 import { change } from "../../api/call";
 import type { ListSettingsResponse, Setting } from "../../api/schema";
-import { may } from "../../api/session";
+import { hasRole } from "../../api/session";
 import type { PageProps } from "../../nav/pages";
-import { to, useQuery } from "../../nav/route";
+import { urlPath, useQuery } from "../../nav/route";
 import { text } from "../../text/more";
-import { Act } from "../../ui/act";
-import { useAsked } from "../../ui/asked";
+import { ActionDialog } from "../../ui/action-dialog";
+import { useFetch } from "../../ui/fetch";
 import { Command, novacron } from "../../ui/command";
 import { openDialog } from "../../ui/dialog";
 import { Filter } from "../../ui/filter";
 import { Heading } from "../../ui/heading";
 import { type Column, Table } from "../../ui/table";
 import { Tabs } from "../../ui/tabs";
-import { span, toMs, typedTime } from "../../ui/time";
+import { formatDuration, toMs, durationInput } from "../../ui/time";
 import { count } from "../../ui/units";
-import { parse, passes } from "../vms/filter";
+import { parse, matchesFilter } from "../vms/filter";
 import { Nodes } from "./nodes";
 import { Secrets } from "./secrets";
 
 const t = text.settings;
-const PARTS = { settings: All, nodes: Nodes, secrets: Secrets };
-type Part = keyof typeof PARTS;
+const TABS = { settings: SettingList, nodes: Nodes, secrets: Secrets };
+type Tab = keyof typeof TABS;
 
 export function Settings({ names: [part = "settings"] }: PageProps) {
-  const current = (part in PARTS ? part : "settings") as Part;
-  const View = PARTS[current];
+  const current = (part in TABS ? part : "settings") as Tab;
+  const View = TABS[current];
   return (
     <>
       <Heading title={text.pages.settings ?? ""} />
-      <Tabs label={text.pages.settings ?? ""} base="/settings" current={current} tabs={(Object.keys(PARTS) as Part[]).map((id) => [id, t.parts[id]])} />
+      <Tabs label={text.pages.settings ?? ""} base="/settings" current={current} tabs={(Object.keys(TABS) as Tab[]).map((id) => [id, t.parts[id]])} />
       <View />
     </>
   );
 }
 
 /** Times are set in milliseconds. */
-const readable = ({ name = "", value = "0" }: Setting) => (name.endsWith("-ms") ? span(Number(value)) : count(value));
+const readable = ({ name = "", value = "0" }: Setting) => (name.endsWith("-ms") ? formatDuration(Number(value)) : count(value));
 
 const changed = ({ value = "0", defaultValue = "0" }: Setting) => value !== defaultValue;
 
 function set(setting: Setting): void {
   const { name = "", value, defaultValue, min = "0", max = "0" } = setting;
   const isTime = name.endsWith("-ms");
-  const shown = (value = "0") => (isTime ? typedTime(Number(value)) : value);
+  const shown = (value = "0") => (isTime ? durationInput(Number(value)) : value);
   const sent = (typed = "") => (isTime && typed ? String(toMs(typed)) : typed);
   const command = (typed = "") => (typed ? novacron("setting set", [name, typed]) : novacron("setting reset", [name]));
   openDialog(
-    <Act
+    <ActionDialog
       title={name}
       verb={text.form.save}
       fields={[{ name: "value", label: t.value, kind: isTime ? "duration" : "number", value: shown(value), hint: t.bounds(shown(min), shown(max), shown(defaultValue)) }]}
       command={({ value }) => command(sent(value))}
-      run={({ value }) => change("PUT", to`/v1/settings/${name}`, value ? { value: sent(value) } : {})}
+      run={({ value }) => change("PUT", urlPath`/v1/settings/${name}`, value ? { value: sent(value) } : {})}
     >
       <p>{setting.meaning}</p>
-    </Act>,
+    </ActionDialog>,
   );
 }
 
 const COLUMNS: Column<Setting>[] = [
-  { id: "name", name: text.columns.name, share: 1.8, by: ({ name = "" }) => name, cell: ({ name }) => name },
+  { id: "name", name: text.columns.name, share: 1.8, sortKey: ({ name = "" }) => name, cell: ({ name }) => name },
   { id: "value", name: t.value, number: true, share: 0.9, cell: (row) => (changed(row) ? <b title={t.bounds(readable({ ...row, value: row.min }), readable({ ...row, value: row.max }), readable({ ...row, value: row.defaultValue }))}>{readable(row)}</b> : readable(row)) },
   { id: "meaning", name: t.meaning, share: 4, wide: true, cell: ({ meaning }) => <span class="reason" title={meaning}>{meaning}</span> },
   {
@@ -68,7 +68,7 @@ const COLUMNS: Column<Setting>[] = [
     name: text.operations.actions,
     share: 0.8,
     cell: (row) =>
-      may("admin", "cluster") && (
+      hasRole("admin", "cluster") && (
         <button type="button" class="small" onClick={() => set(row)}>
           {text.vm.change}
         </button>
@@ -76,10 +76,10 @@ const COLUMNS: Column<Setting>[] = [
   },
 ];
 
-function All() {
-  const { value } = useAsked<ListSettingsResponse>("/v1/settings", { kinds: ["setting"] });
+function SettingList() {
+  const { value } = useFetch<ListSettingsResponse>("/v1/settings", { kinds: ["setting"] });
   const parts = parse(useQuery("q"));
-  const rows = (value?.settings ?? []).filter((row) => passes(parts, { words: `${row.name} ${row.meaning}`.toLowerCase(), fields: {} }));
+  const rows = (value?.settings ?? []).filter((row) => matchesFilter(parts, { words: `${row.name} ${row.meaning}`.toLowerCase(), fields: {} }));
   return (
     <>
       <div class="toolbar">

@@ -5,17 +5,17 @@ import type { ListProvidersResponse, Vm, VmSpec } from "../../api/schema";
 import { session } from "../../api/session";
 import { hosts } from "../../live/cluster";
 import { useRows } from "../../live/rows";
-import { to } from "../../nav/route";
+import { urlPath } from "../../nav/route";
 import { text } from "../../text";
-import { Act } from "../../ui/act";
-import { useAsked } from "../../ui/asked";
+import { ActionDialog } from "../../ui/action-dialog";
+import { useFetch } from "../../ui/fetch";
 import { inProject, novacron } from "../../ui/command";
 import { openDialog } from "../../ui/dialog";
 import type { Values } from "../../ui/draft";
 import type { Group } from "../../ui/groups";
-import { merging } from "../../ui/merge";
-import { toMib, typed } from "../../ui/units";
-import { type Known, groups, toSpec } from "../create/fields";
+import { saveWithMerge } from "../../ui/merge";
+import { toMib, sizeInput } from "../../ui/units";
+import { type FormOptions, groups, toSpec } from "../create/fields";
 import { fromLines, toLines } from "../create/pairs";
 
 /** Fields that are immutable, or are changed elsewhere. */
@@ -23,8 +23,8 @@ const FIXED = ["name", "project", "image", "sshKeys", "disks", "userData", "stop
 
 const valuesOf = (spec: Partial<VmSpec>): Values => ({
   vcpus: String(spec.vcpus ?? 1),
-  memory: typed(spec.memoryMib),
-  rootDisk: spec.rootDiskMib ? typed(spec.rootDiskMib) : "",
+  memory: sizeInput(spec.memoryMib),
+  rootDisk: spec.rootDiskMib ? sizeInput(spec.rootDiskMib) : "",
   network: spec.nics?.map(({ network }) => network).join(" ") ?? "",
   firmware: spec.firmware || "bios",
   diskBus: spec.diskBus || "virtio",
@@ -48,9 +48,9 @@ const valuesOf = (spec: Partial<VmSpec>): Values => ({
 const HINTS: Record<string, string> = { vcpus: text.vm.nextStart, memory: text.vm.nextStart, rootDisk: text.vm.grows, network: text.create.fields.networkHint };
 
 /** The groups of the form for a new VM, filled with this VM's values. */
-function groupsOf(known: Known, spec: Partial<VmSpec> = {}): Group[] {
+function groupsOf(options: FormOptions, spec: Partial<VmSpec> = {}): Group[] {
   const values = valuesOf(spec);
-  const all = groups(known).map((group) => ({
+  const all = groups(options).map((group) => ({
     ...group,
     fields: group.fields.filter(({ name }) => !FIXED.includes(name)).map((field) => ({ ...field, value: values[field.name], hint: HINTS[field.name] ?? field.hint })),
   }));
@@ -102,22 +102,22 @@ function command(vm: Vm, v: Values): string {
 }
 
 function Change({ vm }: { vm: Vm }) {
-  const whole = !session.get()?.project;
+  const clusterWide = !session.get()?.project;
   const machines = useRows(hosts);
-  const providers = useAsked<ListProvidersResponse>(whole ? "/v1/providers" : undefined).value?.providers ?? [];
-  const known: Known = { projects: [], images: [], hosts: machines, providers, project: "", image: "" };
-  const [first, ...more] = groupsOf(known, vm.spec);
-  const path = to`/v1/projects/${vm.project}/vms/${vm.name}`;
+  const providers = useFetch<ListProvidersResponse>(clusterWide ? "/v1/providers" : undefined).value?.providers ?? [];
+  const options: FormOptions = { projects: [], images: [], hosts: machines, providers, project: "", image: "" };
+  const [first, ...more] = groupsOf(options, vm.spec);
+  const path = urlPath`/v1/projects/${vm.project}/vms/${vm.name}`;
   // Created once, because it remembers concurrent changes between attempts.
   const [save] = useState(() =>
-    merging<Vm>({
+    saveWithMerge<Vm>({
       shown: vm,
       read: () => get<Vm>(path),
-      fields: ({ spec }) => groupsOf(known, spec).flatMap(({ fields }) => fields),
+      fields: ({ spec }) => groupsOf(options, spec).flatMap(({ fields }) => fields),
       send: ({ spec, etag }, values) => send("PATCH", path, { spec: changed(spec ?? {}, values), etag }),
     }),
   );
-  return <Act title={text.vm.changeTitle(vm.name ?? "")} verb={text.form.save} fields={first?.fields} groups={more} command={(values) => command(vm, values)} run={save} />;
+  return <ActionDialog title={text.vm.changeTitle(vm.name ?? "")} verb={text.form.save} fields={first?.fields} groups={more} command={(values) => command(vm, values)} run={save} />;
 }
 
 export const change = (vm: Vm) => openDialog(<Change vm={vm} />);

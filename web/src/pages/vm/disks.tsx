@@ -1,31 +1,31 @@
 // A VM's snapshots and volumes.
 import { attach, deleteSnapshot, detach, rollBack, takeSnapshot } from "../../act/disk";
 import type { ListSnapshotsResponse, ListVolumesResponse, Snapshot, Vm, Volume } from "../../api/schema";
-import { may } from "../../api/session";
-import { to } from "../../nav/route";
+import { hasRole } from "../../api/session";
+import { urlPath } from "../../nav/route";
 import { text } from "../../text";
-import { useAsked } from "../../ui/asked";
+import { useFetch } from "../../ui/fetch";
 import { Command, inProject, novacron } from "../../ui/command";
 import { State } from "../../ui/state";
 import { type Column, Table } from "../../ui/table";
-import { span, Time } from "../../ui/time";
+import { formatDuration, Time } from "../../ui/time";
 import { mib } from "../../ui/units";
 
 const t = text.volumes;
 const s = text.snapshots;
 
 const SNAPSHOTS: Column<Snapshot>[] = [
-  { id: "name", name: text.columns.name, share: 1.6, by: ({ name = "" }) => name, cell: ({ name }) => name },
+  { id: "name", name: text.columns.name, share: 1.6, sortKey: ({ name = "" }) => name, cell: ({ name }) => name },
   { id: "state", name: text.columns.state, cell: ({ state }) => <State state={state} /> },
-  { id: "created", name: text.columns.created, wide: true, by: ({ createdAt = "" }) => createdAt, cell: ({ createdAt }) => <Time at={createdAt} /> },
+  { id: "created", name: text.columns.created, wide: true, sortKey: ({ createdAt = "" }) => createdAt, cell: ({ createdAt }) => <Time at={createdAt} /> },
   { id: "frozen", name: s.frozen, share: 1.4, wide: true, cell: ({ frozen }) => (frozen ? s.isFrozen : s.notFrozen) },
-  { id: "kept", name: s.kept, wide: true, cell: ({ expiresInSeconds }) => (Number(expiresInSeconds ?? 0) ? span(Number(expiresInSeconds) * 1000) : s.always) },
+  { id: "kept", name: s.kept, wide: true, cell: ({ expiresInSeconds }) => (Number(expiresInSeconds ?? 0) ? formatDuration(Number(expiresInSeconds) * 1000) : s.always) },
   {
     id: "actions",
     name: text.operations.actions,
     share: 1.4,
     cell: (row) =>
-      may("operator") &&
+      hasRole("operator") &&
       row.state === "ready" && (
         <span class="actions">
           <button type="button" class="small" onClick={() => rollBack(row)}>
@@ -40,14 +40,14 @@ const SNAPSHOTS: Column<Snapshot>[] = [
 ];
 
 const VOLUMES: Column<Volume>[] = [
-  { id: "name", name: text.columns.name, share: 1.6, by: ({ name = "" }) => name, cell: ({ name }) => name },
+  { id: "name", name: text.columns.name, share: 1.6, sortKey: ({ name = "" }) => name, cell: ({ name }) => name },
   { id: "state", name: text.columns.state, share: 1.2, cell: ({ state }) => <State state={state} /> },
-  { id: "size", name: t.size, number: true, by: ({ sizeMib = 0 }) => sizeMib, cell: ({ sizeMib }) => mib(sizeMib) },
+  { id: "size", name: t.size, number: true, sortKey: ({ sizeMib = 0 }) => sizeMib, cell: ({ sizeMib }) => mib(sizeMib) },
   {
     id: "actions",
     name: text.operations.actions,
     cell: (row) =>
-      may("operator") && (
+      hasRole("operator") && (
         <button type="button" class="small" onClick={() => detach(row)}>
           {t.detach}
         </button>
@@ -56,9 +56,9 @@ const VOLUMES: Column<Volume>[] = [
 ];
 
 export function Disks({ vm }: { vm: Vm }) {
-  const path = to`/v1/projects/${vm.project}`;
-  const taken = useAsked<ListSnapshotsResponse>(`${path}${to`/vms/${vm.name}`}/snapshots?page.pageSize=1000`, { kinds: ["snapshot"] }).value?.snapshots ?? [];
-  const volumes = useAsked<ListVolumesResponse>(`${path}/volumes?page.pageSize=1000`, { kinds: ["volume"] }).value?.volumes ?? [];
+  const path = urlPath`/v1/projects/${vm.project}`;
+  const taken = useFetch<ListSnapshotsResponse>(`${path}${urlPath`/vms/${vm.name}`}/snapshots?page.pageSize=1000`, { kinds: ["snapshot"] }).value?.snapshots ?? [];
+  const volumes = useFetch<ListVolumesResponse>(`${path}/volumes?page.pageSize=1000`, { kinds: ["volume"] }).value?.volumes ?? [];
   const own = volumes.filter((volume) => volume.vm === vm.name);
   const free = volumes.filter((volume) => !volume.vm);
   return (
@@ -66,25 +66,25 @@ export function Disks({ vm }: { vm: Vm }) {
       <section>
         <header>
           <h2>{s.title}</h2>
-          {may("operator") && (
+          {hasRole("operator") && (
             <button type="button" class="small" onClick={() => takeSnapshot(vm)}>
               {s.take}
             </button>
           )}
         </header>
-        <Table minor name={s.title} columns={SNAPSHOTS} rows={taken} id={({ name = "" }) => name} order="-created" empty={<p>{s.none}</p>} />
+        <Table secondary name={s.title} columns={SNAPSHOTS} rows={taken} id={({ name = "" }) => name} order="-created" empty={<p>{s.none}</p>} />
         <Command line={novacron("snapshot list", [vm.name], { project: inProject(vm.project) })} />
       </section>
       <section>
         <header>
           <h2>{t.title}</h2>
-          {may("operator") && free.length > 0 && (
+          {hasRole("operator") && free.length > 0 && (
             <button type="button" class="small" onClick={() => attach(free, [vm])}>
               {t.attach}
             </button>
           )}
         </header>
-        <Table minor name={t.title} columns={VOLUMES} rows={own} id={({ id = "" }) => id} order="name" empty={<p>{t.noneHere}</p>} />
+        <Table secondary name={t.title} columns={VOLUMES} rows={own} id={({ id = "" }) => id} order="name" empty={<p>{t.noneHere}</p>} />
       </section>
     </>
   );

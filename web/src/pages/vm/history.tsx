@@ -1,7 +1,7 @@
 // A VM's operations and events.
 import type { ListOperationsResponse, Vm } from "../../api/schema";
 import { text } from "../../text";
-import { useAsked } from "../../ui/asked";
+import { useFetch } from "../../ui/fetch";
 import { Command, novacron } from "../../ui/command";
 import { Events } from "../events/list";
 import { Steps } from "../operations/steps";
@@ -9,7 +9,7 @@ import { Steps } from "../operations/steps";
 export function History({ vm }: { vm: Vm }) {
   const filter = encodeURIComponent(`vm=${vm.name} AND project=${vm.project}`);
   const path = `/v1/operations?page.pageSize=100&page.orderBy=created_at%20desc&page.filter=${filter}`;
-  const { value } = useAsked<ListOperationsResponse>(path, { kinds: ["operation"] });
+  const { value } = useFetch<ListOperationsResponse>(path, { kinds: ["operation"] });
   const operations = value?.operations ?? [];
   return (
     <div class="two">

@@ -1,38 +1,38 @@
 // One VM: its state, actions and tabs.
-import { DEEDS, actOn, fits } from "../../act/vm";
+import { VM_ACTIONS, actOn, isAvailable } from "../../act/vm";
 import type { Vm } from "../../api/schema";
-import { may } from "../../api/session";
+import { hasRole } from "../../api/session";
 import { vms } from "../../live/cluster";
 import { useRows } from "../../live/rows";
 import type { PageProps } from "../../nav/pages";
-import { to } from "../../nav/route";
+import { urlPath } from "../../nav/route";
 import { text } from "../../text";
-import { useAsked } from "../../ui/asked";
+import { useFetch } from "../../ui/fetch";
 import { Heading } from "../../ui/heading";
 import { HostName } from "../../ui/host-name";
-import { absent } from "../../ui/problem";
-import { said } from "../../ui/said";
+import { placeholderText } from "../../ui/errors";
+import { formatMessage } from "../../ui/message";
 import { State } from "../../ui/state";
 import { Tabs } from "../../ui/tabs";
 import { change } from "./change";
-import { PARTS } from "./tabs";
+import { TABS } from "./tabs";
 
 const t = text.vm;
 
 export function VmPage({ names: [project = "", name = "", part = "summary"] }: PageProps) {
   const live = useRows(vms).find((vm) => vm.name === name && vm.project === project);
   // The VM may be missing from the cache, whose size is limited.
-  const asked = useAsked<Vm>(live || !vms.complete ? undefined : to`/v1/projects/${project}/vms/${name}`, { tells: true });
-  const vm = live ?? asked.value;
+  const fetched = useFetch<Vm>(live || !vms.complete ? undefined : urlPath`/v1/projects/${project}/vms/${name}`, { showsError: true });
+  const vm = live ?? fetched.value;
   const within: [string, string] = [text.pages.vms ?? "", "/vms"];
-  if (!vm) return <Heading title={name} within={within}>{absent(asked.error, t.missing(project))}</Heading>;
+  if (!vm) return <Heading title={name} within={within}>{placeholderText(fetched.error, t.missing(project))}</Heading>;
 
-  const parts = PARTS.filter(({ allowed }) => allowed?.(vm) ?? true);
+  const parts = TABS.filter(({ allowed }) => allowed?.(vm) ?? true);
   const current = parts.find(({ id }) => id === part) ?? parts[0];
   const View = current?.view;
   return (
     <>
-      <Heading title={name} within={within} actions={may("operator") && <Actions vm={vm} />}>
+      <Heading title={name} within={within} actions={hasRole("operator") && <Actions vm={vm} />}>
         <State state={vm.phase} />
         {vm.host && (
           <span>
@@ -40,12 +40,12 @@ export function VmPage({ names: [project = "", name = "", part = "summary"] }: P
           </span>
         )}
         <span>
-          {text.columns.project} <a href={to`/projects/${project}`}>{project}</a>
+          {text.columns.project} <a href={urlPath`/projects/${project}`}>{project}</a>
         </span>
       </Heading>
-      {vm.message && <p class="message">{said(vm.message)}</p>}
+      {vm.message && <p class="message">{formatMessage(vm.message)}</p>}
       {vm.restartNeeded && <p class="message">{vm.phase === "stopped" ? t.startNeeded : t.restartNeeded}</p>}
-      <Tabs label={name} base={to`/vms/${project}/${name}`} tabs={parts.map(({ id, name }) => [id, name])} current={current?.id ?? ""} />
+      <Tabs label={name} base={urlPath`/vms/${project}/${name}`} tabs={parts.map(({ id, name }) => [id, name])} current={current?.id ?? ""} />
       {View && <View vm={vm} />}
     </>
   );
@@ -55,16 +55,16 @@ export function VmPage({ names: [project = "", name = "", part = "summary"] }: P
 function Actions({ vm }: { vm: Vm }) {
   return (
     <>
-      {DEEDS.filter((deed) => deed !== "delete" && fits(deed, vm)).map((deed) => (
-        <button key={deed} type="button" onClick={() => actOn(deed, vm)}>
-          {text.vmActs.verbs[deed]}
+      {VM_ACTIONS.filter((action) => action !== "delete" && isAvailable(action, vm)).map((action) => (
+        <button key={action} type="button" onClick={() => actOn(action, vm)}>
+          {text.vmActions.verbs[action]}
         </button>
       ))}
       <button type="button" onClick={() => change(vm)}>
         {t.change}
       </button>
-      <button type="button" class="danger-text" disabled={!fits("delete", vm)} onClick={() => actOn("delete", vm)}>
-        {text.vmActs.verbs.delete}
+      <button type="button" class="danger-text" disabled={!isAvailable("delete", vm)} onClick={() => actOn("delete", vm)}>
+        {text.vmActions.verbs.delete}
       </button>
     </>
   );

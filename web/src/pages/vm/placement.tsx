@@ -1,28 +1,28 @@
 // Explains a VM's placement: whether each host could take it now.
 import type { ExplainVmResponse, Vm } from "../../api/schema";
-import { may } from "../../api/session";
-import { to } from "../../nav/route";
+import { hasRole } from "../../api/session";
+import { urlPath } from "../../nav/route";
 import { text } from "../../text";
-import { Deeds } from "../../ui/outdated";
-import { problem } from "../../ui/problem";
-import { useAsked } from "../../ui/asked";
+import { ActionGroup } from "../../ui/outdated";
+import { errorMessage } from "../../ui/errors";
+import { useFetch } from "../../ui/fetch";
 import { Command, inProject, novacron } from "../../ui/command";
-import { Verdicts, useVerdicts } from "../../ui/verdicts";
+import { Candidates, useCandidates } from "../../ui/candidates";
 import { change } from "./change";
 
 export function Placement({ vm }: { vm: Vm }) {
-  const { value, error } = useAsked<ExplainVmResponse>(to`/v1/projects/${vm.project}/vms/${vm.name}` + ":explain", { kinds: ["host"], every: 15_000, tells: true });
+  const { value, error } = useFetch<ExplainVmResponse>(urlPath`/v1/projects/${vm.project}/vms/${vm.name}` + ":explain", { kinds: ["host"], pollMs: 15_000, showsError: true });
   return (
     <section>
       <p class="hint">{text.vm.placementHint}</p>
-      {error !== undefined && !value && <p class="wrong">{problem(error)}</p>}
-      <Verdicts hosts={useVerdicts(value?.hosts ?? [], Boolean(vm.spec?.rent))} />
-      {may("operator") && (
-        <Deeds>
+      {error !== undefined && !value && <p class="wrong">{errorMessage(error)}</p>}
+      <Candidates hosts={useCandidates(value?.hosts ?? [], Boolean(vm.spec?.rent))} />
+      {hasRole("operator") && (
+        <ActionGroup>
           <button type="button" onClick={() => change(vm)}>
             {text.vm.changeRules}
           </button>
-        </Deeds>
+        </ActionGroup>
       )}
       <Command line={novacron("vm why", [vm.name], { project: inProject(vm.project) })} />
     </section>

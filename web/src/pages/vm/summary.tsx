@@ -1,29 +1,29 @@
 // A VM's usage, configuration and latest operations.
 import type { ListOperationsResponse, Vm } from "../../api/schema";
-import { to } from "../../nav/route";
+import { urlPath } from "../../nav/route";
 import { text } from "../../text";
-import { useAsked } from "../../ui/asked";
+import { useFetch } from "../../ui/fetch";
 import { Command, inProject, novacron } from "../../ui/command";
 import { Facts, Labels } from "../../ui/facts";
 import { Time } from "../../ui/time";
 import { mib, perHour } from "../../ui/units";
-import { UseOverTime } from "../../ui/use";
+import { UsageCharts } from "../../ui/usage";
 import { OperationLine } from "../operations/line";
 
 const t = text.vm;
 const f = text.create.fields;
-const LATELY = 5;
+const RECENT_MAX = 5;
 
 export function Summary({ vm }: { vm: Vm }) {
   const spec = vm.spec ?? {};
   const filter = encodeURIComponent(`vm=${vm.name} AND project=${vm.project}`);
   // The cache has only the cluster's latest operations, which on a busy cluster cover a few minutes.
-  const asked = useAsked<ListOperationsResponse>(`/v1/operations?page.pageSize=${LATELY}&page.orderBy=created_at%20desc&page.filter=${filter}`, { kinds: ["operation"] });
-  const lately = asked.value?.operations;
+  const fetched = useFetch<ListOperationsResponse>(`/v1/operations?page.pageSize=${RECENT_MAX}&page.orderBy=created_at%20desc&page.filter=${filter}`, { kinds: ["operation"] });
+  const recent = fetched.value?.operations;
   const rules = [...Object.entries(spec.placement?.hostLabels ?? {}), ...Object.entries(spec.placement?.near ?? {}), ...Object.entries(spec.placement?.apartFrom ?? {})];
   return (
     <div class="two">
-      <UseOverTime path={to`/v1/projects/${vm.project}/vms/${vm.name}`} cpus={spec.vcpus} memoryBytes={(spec.memoryMib ?? 0) * 1024 * 1024} />
+      <UsageCharts path={urlPath`/v1/projects/${vm.project}/vms/${vm.name}`} cpus={spec.vcpus} memoryBytes={(spec.memoryMib ?? 0) * 1024 * 1024} />
       <div>
         <section>
           <h2>{t.what}</h2>
@@ -43,7 +43,7 @@ export function Summary({ vm }: { vm: Vm }) {
               [f.labels, Object.keys(spec.labels ?? {}).length > 0 && <Labels labels={spec.labels} />],
               [t.failover, text.create.failovers.find(([value]) => value === (spec.failover || "stay"))?.[1]],
               [t.runPolicy, text.create.runPolicies.find(([value]) => value === (spec.runPolicy || "on_failure"))?.[1]],
-              [t.rules, rules.length > 0 && <a href={to`/vms/${vm.project}/${vm.name}/placement`}>{rules.map(([key, value]) => `${key}=${value}`).join(", ")}</a>],
+              [t.rules, rules.length > 0 && <a href={urlPath`/vms/${vm.project}/${vm.name}/placement`}>{rules.map(([key, value]) => `${key}=${value}`).join(", ")}</a>],
               [t.protected, spec.deletionProtection && t.yes],
               [t.rented, vm.rental && `${vm.rental.machine}, ${perHour(vm.rental.priceMicrosPerHour)}`],
               [text.columns.created, <Time at={vm.createdAt} />],
@@ -53,15 +53,15 @@ export function Summary({ vm }: { vm: Vm }) {
         </section>
         <section>
           <h2>
-            <a href={to`/vms/${vm.project}/${vm.name}/history`}>{t.lately}</a>
+            <a href={urlPath`/vms/${vm.project}/${vm.name}/history`}>{t.recent}</a>
           </h2>
           <ul class="lately">
-            {lately?.map((operation) => (
+            {recent?.map((operation) => (
               <li key={operation.id}>
                 <OperationLine operation={operation} />
               </li>
             ))}
-            {lately?.length === 0 && <li class="hint">{text.overview.nothing}</li>}
+            {recent?.length === 0 && <li class="hint">{text.overview.nothing}</li>}
           </ul>
         </section>
         <Command line={novacron("vm describe", [vm.name], { project: inProject(vm.project) })} />

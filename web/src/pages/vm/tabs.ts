@@ -2,7 +2,7 @@
 import type { ComponentType } from "preact";
 import { supports } from "../../act/vm";
 import type { Vm } from "../../api/schema";
-import { may, session } from "../../api/session";
+import { hasRole, session } from "../../api/session";
 import { text } from "../../text";
 import { Console, Screen } from "./guest";
 import { Disks } from "./disks";
@@ -10,7 +10,7 @@ import { History } from "./history";
 import { Placement } from "./placement";
 import { Summary } from "./summary";
 
-export interface Part {
+export interface Tab {
   id: string;
   name: string;
   view: ComponentType<{ vm: Vm }>;
@@ -18,10 +18,10 @@ export interface Part {
   allowed?: (vm: Vm) => boolean;
 }
 
-export const PARTS: Part[] = [
+export const TABS: Tab[] = [
   { id: "summary", name: text.vm.summary, view: Summary },
-  { id: "console", name: text.vm.console, view: Console, allowed: () => may("operator") },
-  { id: "screen", name: text.vm.screen, view: Screen, allowed: (vm) => may("operator") && supports(vm, "screen") },
+  { id: "console", name: text.vm.console, view: Console, allowed: () => hasRole("operator") },
+  { id: "screen", name: text.vm.screen, view: Screen, allowed: (vm) => hasRole("operator") && supports(vm, "screen") },
   { id: "disks", name: text.vm.disks, view: Disks },
   { id: "placement", name: text.vm.placement, view: Placement, allowed: () => !session.get()?.project },
   { id: "history", name: text.vm.history, view: History },

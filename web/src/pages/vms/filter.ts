@@ -1,7 +1,7 @@
 // Table filters as users type them: words, `state:running`, `image:debian*`, `tier=gold`, and `!` to negate.
 
 /** A row's searchable data. */
-export interface Facts {
+export interface SearchData {
   /** The text of all columns in lower case. Each plain word must occur in it. */
   words: string;
   /** The values for `name:value` terms. For an array, any element may match. */
@@ -9,7 +9,7 @@ export interface Facts {
   labels?: Record<string, string>;
 }
 
-export interface Part {
+export interface Term {
   /** Whether rows that match are left out. */
   not: boolean;
   field?: string;
@@ -28,7 +28,7 @@ function matcher(values: string[]): (value: string) => boolean {
 
 const escaped = (text: string) => text.replace(/[.*+?^${}()|[\]\\]/g, "\\$&");
 
-export function parse(filter: string): Part[] {
+export function parse(filter: string): Term[] {
   return filter
     .split(/\s+/)
     .filter(Boolean)
@@ -42,17 +42,17 @@ export function parse(filter: string): Part[] {
 }
 
 /** Tests one term. `name:value` with an unknown field is treated as a plain word, because names may contain colons. */
-function holds({ field, label, values, matches }: Part, facts: Facts): boolean {
-  if (label !== undefined) return label in (facts.labels ?? {}) && matches(facts.labels?.[label] ?? "");
-  if (field !== undefined && field in facts.fields) return [facts.fields[field] ?? ""].flat().some(matches);
-  return facts.words.includes((field === undefined ? (values[0] ?? "") : `${field}:${values.join(",")}`).toLowerCase());
+function matchesTerm({ field, label, values, matches }: Term, data: SearchData): boolean {
+  if (label !== undefined) return label in (data.labels ?? {}) && matches(data.labels?.[label] ?? "");
+  if (field !== undefined && field in data.fields) return [data.fields[field] ?? ""].flat().some(matches);
+  return data.words.includes((field === undefined ? (values[0] ?? "") : `${field}:${values.join(",")}`).toLowerCase());
 }
 
-export const passes = (parts: Part[], facts: Facts): boolean => parts.every((part) => holds(part, facts) !== part.not);
+export const matchesFilter = (parts: Term[], data: SearchData): boolean => parts.every((part) => matchesTerm(part, data) !== part.not);
 
 /** Adds or replaces a field's term in the filter, or removes it if it is already there. */
 export function toggle(filter: string, field: string, value: string): string {
   const others = filter.split(/\s+/).filter((part) => part && !part.startsWith(`${field}:`));
-  const there = filter.split(/\s+/).includes(`${field}:${value}`);
-  return [...others, ...(there || !value ? [] : [`${field}:${value}`])].join(" ");
+  const present = filter.split(/\s+/).includes(`${field}:${value}`);
+  return [...others, ...(present || !value ? [] : [`${field}:${value}`])].join(" ");
 }

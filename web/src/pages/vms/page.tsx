@@ -1,62 +1,62 @@
 // All VMs in a live table, with filter, sorting and bulk actions.
 import { useMemo, useState } from "preact/hooks";
-import { DEEDS, actOnMany, fits } from "../../act/vm";
+import { VM_ACTIONS, actOnMany, isAvailable } from "../../act/vm";
 import type { ListUseResponse, ListVmsResponse, Vm } from "../../api/schema";
-import { may } from "../../api/session";
+import { hasRole } from "../../api/session";
 import { vms } from "../../live/cluster";
 import { useRows } from "../../live/rows";
 import { setQuery, useQuery } from "../../nav/route";
 import { text } from "../../text";
-import { useAsked } from "../../ui/asked";
-import { Command, everywhere, novacron } from "../../ui/command";
+import { useFetch } from "../../ui/fetch";
+import { Command, allProjects, novacron } from "../../ui/command";
 import { Choices, Filter } from "../../ui/filter";
 import { Heading } from "../../ui/heading";
 import { State } from "../../ui/state";
-import { Deeds } from "../../ui/outdated";
+import { ActionGroup } from "../../ui/outdated";
 import { type Names, selector, terms } from "../../ui/selector";
 import { Table } from "../../ui/table";
 import { count } from "../../ui/units";
-import { COLUMNS, facts, withUse } from "./columns";
-import { type Part, parse, passes, toggle } from "./filter";
+import { COLUMNS, searchData, withUsage } from "./columns";
+import { type Term, parse, matchesFilter, toggle } from "./filter";
 
 const t = text.vms;
 /** The API returns the usage of all VMs at once, so with more VMs than this the table omits it. */
-const USES_MAX = 2000;
+const USAGE_VMS_MAX = 2000;
 const id = ({ id = "" }: Vm) => id;
 /** The API's name for each filter field. */
 const NAMES: Names = { name: "name", state: "phase", host: "host", project: "project", image: "spec.image" };
 
 /** Builds a server-side search from the words and the terms that the API supports. */
-function search(parts: Part[]): string {
+function search(parts: Term[]): string {
   const words = parts.filter(({ field, label, not }) => !field && !label && !not);
   const found = terms(parts.filter((part) => !words.includes(part)), NAMES).flatMap((term) => term ?? []);
   return `/v1/projects/-/vms?${new URLSearchParams({ "page.pageSize": "1000", query: words.map(({ values }) => values[0]).join(" "), "page.filter": found.join(" AND ") })}`;
 }
 
-const matching = (vms: Vm[], parts: Part[]) => (parts.length ? vms.filter((vm) => passes(parts, facts(vm))) : vms);
+const matching = (vms: Vm[], parts: Term[]) => (parts.length ? vms.filter((vm) => matchesFilter(parts, searchData(vm))) : vms);
 
 export function Vms() {
-  const known = useRows(vms);
+  const cached = useRows(vms);
   const filter = useQuery("q");
   const parts = useMemo(() => parse(filter), [filter]);
   // If the cache does not hold all VMs, search on the server.
-  const asked = useAsked<ListVmsResponse>(vms.cut && parts.length ? search(parts) : undefined, { every: 10_000 }).value?.vms;
-  const rows = useMemo(() => matching(asked ?? known, parts), [known, parts, asked]);
-  const selected = useMemo(() => (vms.cut && parts.length ? undefined : selector(parts, NAMES, known, rows)), [known, parts, rows]);
-  const used = known.length <= USES_MAX;
-  const use = useAsked<ListUseResponse>(vms.complete && used ? "/v1/use/vms" : undefined, { every: 10_000 }).value?.uses;
-  const columns = useMemo(() => (used ? withUse(new Map(use?.map(({ project, name, sample = {} }) => [`${project}/${name}`, sample]))) : COLUMNS), [used, use]);
+  const searched = useFetch<ListVmsResponse>(vms.truncated && parts.length ? search(parts) : undefined, { pollMs: 10_000 }).value?.vms;
+  const rows = useMemo(() => matching(searched ?? cached, parts), [cached, parts, searched]);
+  const selected = useMemo(() => (vms.truncated && parts.length ? undefined : selector(parts, NAMES, cached, rows)), [cached, parts, rows]);
+  const showsUsage = cached.length <= USAGE_VMS_MAX;
+  const use = useFetch<ListUseResponse>(vms.complete && showsUsage ? "/v1/use/vms" : undefined, { pollMs: 10_000 }).value?.uses;
+  const columns = useMemo(() => (showsUsage ? withUsage(new Map(use?.map(({ project, name, sample = {} }) => [`${project}/${name}`, sample]))) : COLUMNS), [showsUsage, use]);
   const [chosen, choose] = useState<Set<string>>(new Set());
   const picked = chosen.size ? rows.filter((vm) => chosen.has(id(vm))) : [];
   return (
     <>
-      <Heading title={text.pages.vms ?? ""} actions={may("operator") && <NewVm />}>
-        {vms.cut ? t.cut(vms.size) : vms.complete && t.count(rows.length, known.length)}
+      <Heading title={text.pages.vms ?? ""} actions={hasRole("operator") && <NewVm />}>
+        {vms.truncated ? t.truncated(vms.size) : vms.complete && t.count(rows.length, cached.length)}
       </Heading>
       <div class={`toolbar ${picked.length ? "selecting" : ""}`}>
         <Filter label={t.filter} />
-        {picked.length ? <Selected vms={picked} clear={() => choose(new Set())} /> : <States vms={known} filter={filter} />}
-        {selected !== undefined && <Command line={novacron(everywhere("vm list"), [], { selector: selected })} />}
+        {picked.length ? <Selected vms={picked} clear={() => choose(new Set())} /> : <States vms={cached} filter={filter} />}
+        {selected !== undefined && <Command line={novacron(allProjects("vm list"), [], { selector: selected })} />}
       </div>
       <Table
         name={text.pages.vms ?? ""}
@@ -64,8 +64,8 @@ export function Vms() {
         rows={rows}
         id={id}
         order="name"
-        selection={may("operator") ? { chosen, choose } : undefined}
-        empty={vms.complete ? <Nothing filtered={known.length > 0} /> : <p>{t.loading}</p>}
+        selection={hasRole("operator") ? { chosen, choose } : undefined}
+        empty={vms.complete ? <EmptyState filtered={cached.length > 0} /> : <p>{t.loading}</p>}
       />
     </>
   );
@@ -77,7 +77,7 @@ const NewVm = () => (
   </a>
 );
 
-function Nothing({ filtered }: { filtered: boolean }) {
+function EmptyState({ filtered }: { filtered: boolean }) {
   if (!filtered) return <a href="/vms/new">{text.create.first}</a>;
   return (
     <p>
@@ -111,16 +111,16 @@ function States({ vms, filter }: { vms: Vm[]; filter: string }) {
 
 function Selected({ vms, clear }: { vms: Vm[]; clear: () => void }) {
   return (
-    <Deeds class="selected" label={t.selected(vms.length)}>
+    <ActionGroup class="selected" label={t.selected(vms.length)}>
       <b>{t.selected(vms.length)}</b>
-      {DEEDS.filter((deed) => vms.some((vm) => fits(deed, vm))).map((deed) => (
-        <button key={deed} type="button" class={deed === "delete" ? "danger-text" : ""} onClick={() => actOnMany(deed, vms, clear)}>
-          {text.vmActs.verbs[deed]}
+      {VM_ACTIONS.filter((action) => vms.some((vm) => isAvailable(action, vm))).map((action) => (
+        <button key={action} type="button" class={action === "delete" ? "danger-text" : ""} onClick={() => actOnMany(action, vms, clear)}>
+          {text.vmActions.verbs[action]}
         </button>
       ))}
       <button type="button" class="quiet" onClick={clear}>
         {t.clear}
       </button>
-    </Deeds>
+    </ActionGroup>
   );
 }

@@ -1,32 +1,32 @@
 // All volumes, with the VM to which each is attached.
 import { attach, createVolume, deleteVolume, detach, grow } from "../../act/disk";
 import type { ListProjectsResponse, ListVolumesResponse, Volume } from "../../api/schema";
-import { may } from "../../api/session";
+import { hasRole } from "../../api/session";
 import { hosts, vms } from "../../live/cluster";
 import { useRows } from "../../live/rows";
-import { to, useQuery } from "../../nav/route";
+import { urlPath, useQuery } from "../../nav/route";
 import { text } from "../../text/more";
-import { useAsked } from "../../ui/asked";
-import { Command, everywhere, novacron } from "../../ui/command";
+import { useFetch } from "../../ui/fetch";
+import { Command, allProjects, novacron } from "../../ui/command";
 import { Filter } from "../../ui/filter";
 import { Heading } from "../../ui/heading";
 import { type Names, selector } from "../../ui/selector";
 import { State } from "../../ui/state";
 import { type Column, Table } from "../../ui/table";
 import { mib } from "../../ui/units";
-import { parse, passes } from "../vms/filter";
+import { parse, matchesFilter } from "../vms/filter";
 
 const t = text.volumes;
 const c = text.columns;
 
 const COLUMNS: Column<Volume>[] = [
-  { id: "name", name: c.name, share: 1.5, by: ({ name = "" }) => name, cell: ({ name }) => name },
-  { id: "state", name: c.state, share: 1.1, by: ({ state = "" }) => state, cell: ({ state }) => <State state={state} /> },
-  { id: "size", name: t.size, number: true, wide: true, share: 0.8, by: ({ sizeMib = 0 }) => sizeMib, cell: ({ sizeMib }) => mib(sizeMib) },
-  { id: "vm", name: t.vm, wide: true, by: ({ vm = "" }) => vm, cell: ({ vm, project }) => vm && <a href={to`/vms/${project}/${vm}/disks`}>{vm}</a> },
-  { id: "place", name: t.place, wide: true, by: ({ pool, host }) => pool || host || "", cell: ({ pool, host }) => pool || host },
-  { id: "project", name: c.project, wide: true, by: ({ project = "" }) => project, cell: ({ project }) => project },
-  { id: "actions", name: text.operations.actions, share: 1.8, cell: (volume) => may("operator") && <Actions volume={volume} /> },
+  { id: "name", name: c.name, share: 1.5, sortKey: ({ name = "" }) => name, cell: ({ name }) => name },
+  { id: "state", name: c.state, share: 1.1, sortKey: ({ state = "" }) => state, cell: ({ state }) => <State state={state} /> },
+  { id: "size", name: t.size, number: true, wide: true, share: 0.8, sortKey: ({ sizeMib = 0 }) => sizeMib, cell: ({ sizeMib }) => mib(sizeMib) },
+  { id: "vm", name: t.vm, wide: true, sortKey: ({ vm = "" }) => vm, cell: ({ vm, project }) => vm && <a href={urlPath`/vms/${project}/${vm}/disks`}>{vm}</a> },
+  { id: "place", name: t.place, wide: true, sortKey: ({ pool, host }) => pool || host || "", cell: ({ pool, host }) => pool || host },
+  { id: "project", name: c.project, wide: true, sortKey: ({ project = "" }) => project, cell: ({ project }) => project },
+  { id: "actions", name: text.operations.actions, share: 1.8, cell: (volume) => hasRole("operator") && <Actions volume={volume} /> },
 ];
 
 function Actions({ volume }: { volume: Volume }) {
@@ -55,12 +55,12 @@ function Actions({ volume }: { volume: Volume }) {
 const NAMES: Names = { state: "state", vm: "vm", project: "project", host: "host", pool: "pool" };
 
 export function Volumes() {
-  const { value } = useAsked<ListVolumesResponse>("/v1/projects/-/volumes?page.pageSize=1000", { kinds: ["volume"] });
-  const projects = useAsked<ListProjectsResponse>("/v1/projects?page.pageSize=1000", { kinds: ["project"] }).value?.projects ?? [];
+  const { value } = useFetch<ListVolumesResponse>("/v1/projects/-/volumes?page.pageSize=1000", { kinds: ["volume"] });
+  const projects = useFetch<ListProjectsResponse>("/v1/projects?page.pageSize=1000", { kinds: ["project"] }).value?.projects ?? [];
   const pools = [...new Set(useRows(hosts).flatMap((host) => host.pools ?? []))].sort();
   const parts = parse(useQuery("q"));
   const rows = (value?.volumes ?? []).filter((volume) =>
-    passes(parts, {
+    matchesFilter(parts, {
       words: [volume.name, volume.state, volume.vm, volume.pool || volume.host, volume.project, volume.id].join(" ").toLowerCase(),
       fields: { state: volume.state, vm: volume.vm, project: volume.project, host: volume.host, pool: volume.pool },
     }),
@@ -71,7 +71,7 @@ export function Volumes() {
       <Heading
         title={text.pages.volumes ?? ""}
         actions={
-          may("operator") && (
+          hasRole("operator") && (
             <button type="button" class="main" data-key="c" onClick={() => createVolume(projects.map(({ name = "" }) => name), pools)}>
               {t.add}
             </button>
@@ -82,7 +82,7 @@ export function Volumes() {
       </Heading>
       <div class="toolbar">
         <Filter label={t.filter} />
-        {selected !== undefined && <Command line={novacron(everywhere("volume list"), [], { selector: selected })} />}
+        {selected !== undefined && <Command line={novacron(allProjects("volume list"), [], { selector: selected })} />}
       </div>
       <Table name={text.pages.volumes ?? ""} columns={COLUMNS} rows={rows} id={({ id = "" }) => id} order="name" empty={value && <p>{value.volumes?.length ? text.vms.none : t.none}</p>} />
     </>

@@ -1,18 +1,18 @@
 // One project: usage, quota, offers and credentials.
 import { change } from "../../api/call";
 import type { ListCredentialsResponse, Project, Quota, Usage } from "../../api/schema";
-import { may } from "../../api/session";
+import { hasRole } from "../../api/session";
 import type { PageProps } from "../../nav/pages";
-import { go, to } from "../../nav/route";
+import { navigate, urlPath } from "../../nav/route";
 import { text } from "../../text/more";
-import { Act } from "../../ui/act";
-import { useAsked } from "../../ui/asked";
+import { ActionDialog } from "../../ui/action-dialog";
+import { useFetch } from "../../ui/fetch";
 import { Command, novacron } from "../../ui/command";
 import { openDialog } from "../../ui/dialog";
 import { Facts } from "../../ui/facts";
 import { Heading } from "../../ui/heading";
 import { Meter } from "../../ui/meter";
-import { absent } from "../../ui/problem";
+import { placeholderText } from "../../ui/errors";
 import { count, mib, perHour } from "../../ui/units";
 import { CredentialTable, createCredential } from "../access/credentials";
 import { changeLimits } from "./limits";
@@ -30,24 +30,24 @@ const KINDS: [field: keyof Quota & keyof Usage, name: string, format: (value?: s
 
 function remove(name: string): void {
   const run = async () => {
-    await change("DELETE", to`/v1/projects/${name}`);
-    go("/projects");
+    await change("DELETE", urlPath`/v1/projects/${name}`);
+    navigate("/projects");
   };
   openDialog(
-    <Act title={t.delete(name)} verb={text.form.delete} danger confirm={name} command={() => novacron("project delete", [name])} run={run}>
+    <ActionDialog title={t.delete(name)} verb={text.form.delete} danger confirm={name} command={() => novacron("project delete", [name])} run={run}>
       <p>{t.deleteEffect}</p>
-    </Act>,
+    </ActionDialog>,
   );
 }
 
 export function ProjectPage({ names: [name = ""] }: PageProps) {
-  const { value: project, error } = useAsked<Project>(to`/v1/projects/${name}`, { kinds: ["project", "vm"], tells: true });
-  const members = useAsked<ListCredentialsResponse>(may("admin") ? "/v1/credentials?page.pageSize=1000" : undefined, { kinds: ["credential"] });
+  const { value: project, error } = useFetch<Project>(urlPath`/v1/projects/${name}`, { kinds: ["project", "vm"], showsError: true });
+  const members = useFetch<ListCredentialsResponse>(hasRole("admin") ? "/v1/credentials?page.pageSize=1000" : undefined, { kinds: ["credential"] });
   const within: [string, string] = [text.pages.projects ?? "", "/projects"];
-  if (!project) return <Heading title={name} within={within}>{absent(error, t.missing)}</Heading>;
+  if (!project) return <Heading title={name} within={within}>{placeholderText(error, t.missing)}</Heading>;
   const { usage = {}, quota = {}, offers = {} } = project;
   const own = (members.value?.credentials ?? []).filter((credential) => credential.project === name);
-  const actions = may("admin", "cluster") && (
+  const actions = hasRole("admin", "cluster") && (
     <>
       <button type="button" onClick={() => changeLimits(project)}>
         {t.limits}
@@ -66,7 +66,7 @@ export function ProjectPage({ names: [name = ""] }: PageProps) {
         <section>
           <h2>{t.uses}</h2>
           {KINDS.map(([field, label, format]) => (
-            <Meter key={field} label={label} part={Number(usage[field] ?? 0)} whole={Number(quota[field] ?? 0)} words={quota[field] ? text.overview.of(format(usage[field]), format(quota[field])) : t.noLimit(format(usage[field]))} />
+            <Meter key={field} label={label} part={Number(usage[field] ?? 0)} whole={Number(quota[field] ?? 0)} caption={quota[field] ? text.overview.of(format(usage[field]), format(quota[field])) : t.noLimit(format(usage[field]))} />
           ))}
         </section>
         <section>
@@ -83,7 +83,7 @@ export function ProjectPage({ names: [name = ""] }: PageProps) {
           />
         </section>
       </div>
-      {may("admin") && (
+      {hasRole("admin") && (
         <section>
           <header>
             <h2>{t.members}</h2>

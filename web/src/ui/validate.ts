@@ -9,7 +9,7 @@ import { toMib } from "./units";
 const KEY = /(^|\s)(ssh-|ecdsa-|sk-)[\w.@-]+ [\w+/]{16,}={0,3}(\s|$)/;
 
 /** Returns the error message for a value. Empty values pass, because `required` covers them. */
-export function wrong({ kind }: FieldSpec, value = ""): string | undefined {
+export function validationError({ kind }: FieldSpec, value = ""): string | undefined {
   if (!value.trim()) return undefined;
   if ((kind === "number" || kind === "price") && !Number.isFinite(Number(value))) return text.form.noNumber;
   if (kind === "size" && Number.isNaN(toMib(value))) return text.form.noSize;
@@ -18,4 +18,4 @@ export function wrong({ kind }: FieldSpec, value = ""): string | undefined {
   return undefined;
 }
 
-export const allRight = (fields: FieldSpec[], values: Values) => fields.every((field) => !wrong(field, values[field.name]));
+export const allValid = (fields: FieldSpec[], values: Values) => fields.every((field) => !validationError(field, values[field.name]));

@@ -1,4 +1,4 @@
-// Figures of a run, and the page that they become, in the form of docs/benchmarks.md.
+// Writes benchmark results as a page in the format of docs/benchmarks.md.
 import { execFileSync } from "node:child_process";
 import { readFile, writeFile } from "node:fs/promises";
 import { cpus, release, type } from "node:os";
@@ -16,34 +16,34 @@ const median = (figures) => {
   const middle = sorted.length >> 1;
   return sorted.length % 2 ? sorted[middle] : (sorted[middle - 1] + sorted[middle]) / 2;
 };
-/** Three digits, or all before the point. */
+/** Rounds to three digits, or to a whole number if it has more. */
 const short = (figure) => figure.toFixed(figure >= 100 ? 0 : figure >= 10 ? 1 : 2);
 
-function tell(figures) {
+function formatFigures(figures) {
   if (!figures.length) return "–";
   const middle = short(median(figures));
   return figures.length > 1 ? `${middle} (${short(Math.min(...figures))}–${short(Math.max(...figures))})` : middle;
 }
 
-/** A line of a table. `most` is what the figure may be at most, `times` how many times what stands beside it. */
+/** Formats a table row. `most` is the figure's upper limit; `times` is its limit as a multiple of the baseline. */
 function line({ what, unit, ours, peer, beside = [], most, times }) {
   const ratio = median(beside) ? median(ours) / median(beside) : undefined;
   const aim = most !== undefined ? `≤ ${short(most)}` : times !== undefined ? `≤ ${times}x` : "–";
   const reached = most !== undefined ? median(ours) <= most : times !== undefined ? ratio <= times : undefined;
-  const said = reached === undefined ? "" : reached ? "reached" : "**not reached**";
-  return `| ${what} | ${unit} | ${tell(ours)} | ${peer ? `${peer} ${tell(beside)}` : "–"} | ${ratio?.toFixed(2) ?? "–"} | ${aim} | ${said} |\n`;
+  const commandOutput = reached === undefined ? "" : reached ? "reached" : "**not reached**";
+  return `| ${what} | ${unit} | ${formatFigures(ours)} | ${peer ? `${peer} ${formatFigures(beside)}` : "–"} | ${ratio?.toFixed(2) ?? "–"} | ${aim} | ${commandOutput} |\n`;
 }
 
-const said = (program, ...options) => execFileSync(program, options, { encoding: "utf8" }).trim();
+const commandOutput = (program, ...options) => execFileSync(program, options, { encoding: "utf8" }).trim();
 
-/** Where and of what figures are taken. */
-export const circumstances = (chromium) => ({
+/** Describes the machine and versions of a run. */
+export const environment = (chromium) => ({
   date: new Date().toISOString().slice(0, 10),
-  commit: said("git", "describe", "--always", "--dirty", "--abbrev=12"),
+  commit: commandOutput("git", "describe", "--always", "--dirty", "--abbrev=12"),
   machine: `${cpus().length} processors (${cpus()[0].model}), ${type()} ${release()}, Chromium ${chromium}`,
 });
 
-/** Writes the page and the file. Rows that were taken earlier and not now stay. `texts` are the title of each row and what limits it. */
+/** Writes the page and the data file. Rows not measured in this run are kept. `texts` has each row's title and bottleneck. */
 export async function write(page, texts, around, rows) {
   const file = page.replace(/md$/, "json");
   const earlier = JSON.parse(await readFile(file, "utf8").catch(() => "{}"));

@@ -1,30 +1,30 @@
 // Fetches data for a page, and again when an event concerns it or the last attempt failed.
 import { useEffect, useState } from "preact/hooks";
-import { Refusal, get } from "../api/call";
+import { ApiError, get } from "../api/call";
 import { Cell } from "../live/cell";
 import { changesOf } from "../live/cluster";
 
-interface When {
+interface FetchOptions {
   /** Kinds of objects whose changes trigger a refetch. */
   kinds?: string[];
   /** Shortest interval between refetches, ms. */
-  calm?: number;
+  minIntervalMs?: number;
   /** Polling interval while the tab is visible, ms. For data without events. */
-  every?: number;
+  pollMs?: number;
   /** Whether the caller shows an error itself when there is no value. */
-  tells?: boolean;
+  showsError?: boolean;
 }
 
-export interface Answer<T> {
+export interface FetchResult<T> {
   value?: T;
   error?: unknown;
-  again: () => void;
+  refetch: () => void;
 }
 
 /** Debounce: a burst of changes causes one refetch, and by default there is at most one a second. */
-const SOON_MS = 150;
-const CALM_MS = 1000;
-const FAILED_MS = 5000;
+const DEBOUNCE_MS = 150;
+const MIN_INTERVAL_MS = 1000;
+const RETRY_DELAY_MS = 5000;
 
 interface Failure {
   /** When the displayed value was fetched; absent if there is none. */
@@ -35,7 +35,7 @@ interface Failure {
 /** The open page's failed requests, by path. The heading shows a warning for them. */
 export const failures = new Cell<ReadonlyMap<string, Failure>>(new Map());
 
-function note(path: string, failure?: Failure): void {
+function setFailure(path: string, failure?: Failure): void {
   const known = failures.get();
   if (!failure && !known.has(path)) return;
   const next = new Map(known);
@@ -44,7 +44,7 @@ function note(path: string, failure?: Failure): void {
 }
 
 /** Whether an error is permanent. The previous value is then dropped, for example after the object was deleted. */
-const isFinal = (error: unknown) => error instanceof Refusal && error.status >= 400 && error.status < 500 && error.status !== 429;
+const isFinal = (error: unknown) => error instanceof ApiError && error.status >= 400 && error.status < 500 && error.status !== 429;
 
 interface State<T> {
   path?: string;
@@ -53,10 +53,10 @@ interface State<T> {
   error?: unknown;
 }
 
-export function useAsked<T>(path: string | undefined, { kinds = [], calm = CALM_MS, every = 0, tells = false }: When = {}): Answer<T> {
+export function useFetch<T>(path: string | undefined, { kinds = [], minIntervalMs = MIN_INTERVAL_MS, pollMs = 0, showsError = false }: FetchOptions = {}): FetchResult<T> {
   const [state, setState] = useState<State<T>>({});
-  const [turn, setTurn] = useState(0);
-  const again = () => setTurn((before) => before + 1);
+  const [generation, setGeneration] = useState(0);
+  const refetch = () => setGeneration((before) => before + 1);
 
   useEffect(() => {
     if (!path) return;
@@ -67,42 +67,42 @@ export function useAsked<T>(path: string | undefined, { kinds = [], calm = CALM_
       (error: unknown) => {
         if (end.signal.aborted) return;
         setState((before) => (before.path === path && !isFinal(error) ? { ...before, error } : { path, error }));
-        if (!isFinal(error)) timer = setTimeout(again, FAILED_MS);
+        if (!isFinal(error)) timer = setTimeout(refetch, RETRY_DELAY_MS);
       },
     );
     return () => {
       end.abort();
       clearTimeout(timer);
     };
-  }, [path, turn]);
+  }, [path, generation]);
 
   const { error, at } = state.path === path ? state : {};
   useEffect(() => {
     // Pages deliberately omit data that the credential may not see.
-    const denied = error instanceof Refusal && error.status === 403;
-    if (!path || error === undefined || denied || (tells && at === undefined)) return;
-    note(path, { at, error });
-    return () => note(path);
+    const denied = error instanceof ApiError && error.status === 403;
+    if (!path || error === undefined || denied || (showsError && at === undefined)) return;
+    setFailure(path, { at, error });
+    return () => setFailure(path);
   }, [path, error, at]);
 
   useEffect(() => {
     let timer: ReturnType<typeof setTimeout> | undefined;
     let last = 0;
-    const soon = () => {
+    const scheduleRefetch = () => {
       timer ??= setTimeout(() => {
         timer = undefined;
         last = Date.now();
-        again();
-      }, Math.max(SOON_MS, last + calm - Date.now()));
+        refetch();
+      }, Math.max(DEBOUNCE_MS, last + minIntervalMs - Date.now()));
     };
-    const ends = kinds.map((kind) => changesOf(kind).listen(soon));
-    const clock = every ? setInterval(() => document.hidden || again(), every) : undefined;
+    const unsubscribers = kinds.map((kind) => changesOf(kind).listen(scheduleRefetch));
+    const clock = pollMs ? setInterval(() => document.hidden || refetch(), pollMs) : undefined;
     return () => {
-      ends.forEach((end) => end());
+      unsubscribers.forEach((end) => end());
       clearTimeout(timer);
       clearInterval(clock);
     };
-  }, [path, every]);
+  }, [path, pollMs]);
 
-  return state.path === path ? { ...state, again } : { again };
+  return state.path === path ? { ...state, refetch } : { refetch };
 }

@@ -2,18 +2,18 @@
 import { useState } from "preact/hooks";
 import { useCell, useSources } from "../live/cell";
 import { operations } from "../live/cluster";
-import { cluster, trust } from "../live/known";
-import { to } from "../nav/route";
+import { cluster, freshness } from "../live/freshness";
+import { urlPath } from "../nav/route";
 import { OperationLine } from "../pages/operations/line";
 import { text } from "../text";
-import { Sign } from "../ui/state";
+import { StateIcon } from "../ui/state";
 import { notice } from "./notice";
 
 const SHOWN = 8;
 
-export function Foot() {
+export function Footer() {
   const [open, setOpen] = useState(false);
-  const said = useCell(notice);
+  const message = useCell(notice);
   useSources(operations);
   const all = operations.list().filter(({ parent }) => !parent);
   const running = all.filter(({ done }) => !done);
@@ -25,17 +25,17 @@ export function Foot() {
           {[...all].sort(newestFirst).slice(0, SHOWN).map((operation) => (
             <OperationLine key={operation.id} operation={operation} />
           ))}
-          {!all.length && <p class="hint">{operations.complete ? text.foot.nothing : text.foot.connecting}</p>}
-          <a href="/operations">{text.foot.all}</a>
+          {!all.length && <p class="hint">{operations.complete ? text.footer.nothing : text.footer.connecting}</p>}
+          <a href="/operations">{text.footer.all}</a>
         </section>
       )}
       <div class="strip">
         <Connection />
         <button type="button" class="quiet small" aria-expanded={open} onClick={() => setOpen(!open)}>
-          {operations.complete ? text.foot.running(running.length) : text.pages.operations}
+          {operations.complete ? text.footer.running(running.length) : text.pages.operations}
         </button>
         <span class="latest">{latest && <OperationLine operation={latest} />}</span>
-        <span role="status">{said?.operation ? <a href={to`/operations/${said.operation}`}>{said.what}</a> : said?.what}</span>
+        <span role="status">{message?.operation ? <a href={urlPath`/operations/${message.operation}`}>{message.what}</a> : message?.what}</span>
       </div>
     </footer>
   );
@@ -44,20 +44,20 @@ export function Foot() {
 const newestFirst = (a: { createdAt?: string }, b: { createdAt?: string }) => ((a.createdAt ?? "") < (b.createdAt ?? "") ? 1 : -1);
 
 function Connection() {
-  const state = useCell(trust);
+  const state = useCell(freshness);
   const node = useCell(cluster)?.answeredBy;
-  const words = { waiting: text.foot.connecting, current: text.foot.live, frozen: text.foot.frozen(node ?? ""), silent: text.foot.lost, deaf: text.foot.deaf };
+  const labels = { waiting: text.footer.connecting, current: text.footer.live, frozen: text.footer.frozen(node ?? ""), silent: text.footer.lost, stalled: text.footer.stalled };
   return (
-    <span class="connection" title={node && text.foot.by(node)}>
-      <Sign state={{ waiting: "creating", current: "ready" }[state as "waiting"] ?? "lost"} />
-      {words[state]}
-      {state === "silent" && <Others />}
+    <span class="connection" title={node && text.footer.by(node)}>
+      <StateIcon state={{ waiting: "creating", current: "ready" }[state as "waiting"] ?? "lost"} />
+      {labels[state]}
+      {state === "silent" && <OtherNodes />}
     </span>
   );
 }
 
 /** Links to the other nodes if the page was opened directly on a node. A proxy or load balancer fails over by itself. */
-function Others() {
+function OtherNodes() {
   const nodes = cluster.get()?.nodes ?? [];
   if (!nodes.some(({ apiAddress }) => apiAddress === location.host)) return null;
   const others = nodes.filter(({ apiAddress }) => apiAddress !== location.host);
@@ -65,7 +65,7 @@ function Others() {
     <>
       {others.map(({ name, apiAddress }) => (
         <a key={name} href={`https://${apiAddress}${location.pathname}${location.search}`}>
-          {text.foot.other(name ?? "")}
+          {text.footer.other(name ?? "")}
         </a>
       ))}
     </>

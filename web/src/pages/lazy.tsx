@@ -4,15 +4,15 @@ import type { PageProps } from "../nav/pages";
 import { text } from "../text";
 import { Heading } from "../ui/heading";
 
-type More = typeof import("./more");
+type LazyPages = typeof import("./more");
 
-const loaded = new Cell<More | undefined>(undefined);
+const loaded = new Cell<LazyPages | undefined>(undefined);
 const failed = new Cell(false);
-let asked = false;
+let requested = false;
 
 function load(): void {
-  if (asked) return;
-  asked = true;
+  if (requested) return;
+  requested = true;
   import("./more").then(
     (more) => loaded.set(more),
     () => failed.set(true),
@@ -22,22 +22,22 @@ function load(): void {
 /** Offers a reload. Loading may fail after an upgrade, when the open page's bundle no longer exists. */
 const Failed = () => (
   <Heading
-    title={text.later.failed}
+    title={text.lazy.failed}
     actions={
       <button type="button" class="main" onClick={() => location.reload()}>
-        {text.later.reload}
+        {text.lazy.reload}
       </button>
     }
   >
-    {text.later.why}
+    {text.lazy.why}
   </Heading>
 );
 
-export const later = (name: keyof More) =>
+export const lazy = (name: keyof LazyPages) =>
   function Later(props: PageProps) {
     const Page = useCell(loaded)?.[name];
     const broken = useCell(failed);
     if (Page) return <Page {...props} />;
     load();
-    return broken ? <Failed /> : <Heading title={text.foot.connecting} />;
+    return broken ? <Failed /> : <Heading title={text.footer.connecting} />;
   };

@@ -1,11 +1,11 @@
 // One host: its state, allocation and VMs.
-import { confirmDead, cordon, drain, labelHost, open, probe, removeHost } from "../../act/host";
+import { confirmDead, cordon, drain, labelHost, reopen, probe, removeHost } from "../../act/host";
 import type { Host } from "../../api/schema";
-import { may } from "../../api/session";
-import { hosts, useFullHosts, vms } from "../../live/cluster";
+import { hasRole } from "../../api/session";
+import { hosts, useHostsWithAllocation, vms } from "../../live/cluster";
 import { useRows } from "../../live/rows";
 import type { PageProps } from "../../nav/pages";
-import { to } from "../../nav/route";
+import { urlPath } from "../../nav/route";
 import { text } from "../../text";
 import { Command, novacron } from "../../ui/command";
 import { Facts, Labels } from "../../ui/facts";
@@ -14,35 +14,35 @@ import { Meter } from "../../ui/meter";
 import { State } from "../../ui/state";
 import { Table } from "../../ui/table";
 import { decimal, mib } from "../../ui/units";
-import { UseOverTime } from "../../ui/use";
+import { UsageCharts } from "../../ui/usage";
 import { COLUMNS } from "../vms/columns";
-import { LeftBehind } from "./left-behind";
-import { hostState, unproven } from "./load";
+import { Unmanaged } from "./unmanaged";
+import { hostState, isUnfenced } from "./load";
 
 const t = text.hosts;
 const o = text.overview;
 
 export function HostPage({ names: [name = ""] }: PageProps) {
-  const host = useFullHosts().find((row) => row.name === name);
+  const host = useHostsWithAllocation().find((row) => row.name === name);
   const guests = useRows(vms).filter((vm) => vm.host === name);
   const within: [string, string] = [text.pages.hosts ?? "", "/hosts"];
-  if (!host) return <Heading title={name} within={within}>{hosts.complete ? t.missing : text.foot.connecting}</Heading>;
+  if (!host) return <Heading title={name} within={within}>{hosts.complete ? t.missing : text.footer.connecting}</Heading>;
   const state = hostState(host);
   const cpus = [Number(host.usedCpuMillicores ?? 0) / 1000, Number(host.cpuMillicores ?? 0) / 1000] as const;
   return (
     <>
-      <Heading title={name} within={within} actions={may("admin", "cluster") && <Actions host={host} />}>
+      <Heading title={name} within={within} actions={hasRole("admin", "cluster") && <Actions host={host} />}>
         <State state={state} />
         <span>{t.vms(guests.length)}</span>
       </Heading>
       {t.meaning[state] && <p class={`message ${state === "drained" ? "fine" : ""}`}>{t.meaning[state]}</p>}
       <div class="two">
-        <UseOverTime path={to`/v1/hosts/${name}`} cpus={cpus[1]} memoryBytes={Number(host.memoryMib ?? 0) * 1024 * 1024} />
+        <UsageCharts path={urlPath`/v1/hosts/${name}`} cpus={cpus[1]} memoryBytes={Number(host.memoryMib ?? 0) * 1024 * 1024} />
         <section>
-          <h2>{t.promised}</h2>
-          <Meter label={o.cpus} part={cpus[0]} whole={cpus[1]} words={o.of(decimal(cpus[0]), decimal(cpus[1]))} />
-          <Meter label={o.memory} part={Number(host.usedMemoryMib ?? 0)} whole={Number(host.memoryMib ?? 0)} words={o.of(mib(host.usedMemoryMib), mib(host.memoryMib))} />
-          <Meter label={o.disk} part={Number(host.usedDiskMib ?? 0)} whole={Number(host.diskMib ?? 0)} words={o.of(mib(host.usedDiskMib), mib(host.diskMib))} />
+          <h2>{t.allocated}</h2>
+          <Meter label={o.cpus} part={cpus[0]} whole={cpus[1]} caption={o.of(decimal(cpus[0]), decimal(cpus[1]))} />
+          <Meter label={o.memory} part={Number(host.usedMemoryMib ?? 0)} whole={Number(host.memoryMib ?? 0)} caption={o.of(mib(host.usedMemoryMib), mib(host.memoryMib))} />
+          <Meter label={o.disk} part={Number(host.usedDiskMib ?? 0)} whole={Number(host.diskMib ?? 0)} caption={o.of(mib(host.usedDiskMib), mib(host.diskMib))} />
           <Facts
             of={[
               [t.node, host.node],
@@ -63,7 +63,7 @@ export function HostPage({ names: [name = ""] }: PageProps) {
         <h2>{text.pages.vms}</h2>
         <Table name={text.pages.vms ?? ""} columns={COLUMNS.filter(({ id }) => id !== "host")} rows={guests} id={({ id = "" }) => id} order="name" empty={<p>{t.empty}</p>} />
       </section>
-      <LeftBehind host={host} />
+      <Unmanaged host={host} />
     </>
   );
 }
@@ -73,18 +73,18 @@ function Actions({ host }: { host: Host }) {
   const closed = host.schedule !== "open" && host.schedule !== undefined;
   return (
     <>
-      {unproven(host) && (
+      {isUnfenced(host) && (
         <button type="button" class="main" onClick={() => confirmDead(host)}>
           {t.confirm}
         </button>
       )}
       {closed && (
-        <button type="button" onClick={() => open("uncordon", host)}>
+        <button type="button" onClick={() => reopen("uncordon", host)}>
           {t.uncordon}
         </button>
       )}
       {(host.schedule === "drained" || host.schedule === "draining") && (
-        <button type="button" onClick={() => open("restore", host)} title={t.restoreHint}>
+        <button type="button" onClick={() => reopen("restore", host)} title={t.restoreHint}>
           {t.restore}
         </button>
       )}

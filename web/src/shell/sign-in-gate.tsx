@@ -1,21 +1,21 @@
 // Shows the sign-in page without a session, and the sign-in dialog when a session ends.
 import type { ComponentChildren } from "preact";
-import { ended, session } from "../api/session";
+import { sessionEnded, session } from "../api/session";
 import { useCell } from "../live/cell";
 import { SignIn, SignInAgain } from "../pages/sign-in";
 import { text } from "../text";
 import { Dialogs } from "../ui/dialog";
 
-export function Door({ children }: { children: ComponentChildren }) {
-  const who = useCell(session);
-  const over = useCell(ended);
-  if (who === undefined) return <p class="connecting">{text.foot.connecting}</p>;
-  if (who === null) return <SignIn />;
+export function SignInGate({ children }: { children: ComponentChildren }) {
+  const user = useCell(session);
+  const expired = useCell(sessionEnded);
+  if (user === undefined) return <p class="connecting">{text.footer.connecting}</p>;
+  if (user === null) return <SignIn />;
   return (
     <>
       {children}
       <Dialogs />
-      {over && <SignInAgain />}
+      {expired && <SignInAgain />}
     </>
   );
 }

@@ -1,16 +1,16 @@
 // Whether each host can take a VM, and every reason why not.
 import type { Host, HostVerdict } from "../api/schema";
-import { hostNamed, hosts as known } from "../live/cluster";
+import { hostNamed, hosts as allHosts } from "../live/cluster";
 import { useRows } from "../live/rows";
-import { to } from "../nav/route";
+import { urlPath } from "../nav/route";
 import { isZone } from "../pages/hosts/load";
 import { text } from "../text";
 import { Bar } from "./meter";
-import { said } from "./said";
-import { Sign } from "./state";
+import { formatMessage } from "./message";
+import { StateIcon } from "./state";
 import { decimal, mib, percent, perHour, perMonth } from "./units";
 
-const t = text.verdicts;
+const t = text.candidates;
 
 interface Props {
   hosts: HostVerdict[];
@@ -20,21 +20,21 @@ interface Props {
 const zonesOf = (hosts: Host[]) => new Set(hosts.filter(isZone).map(({ name }) => name));
 
 /** Omits providers' zones, unless the VM may be rented or already runs in the zone. */
-export function useVerdicts(all: HostVerdict[], rents: boolean): HostVerdict[] {
-  const zones = zonesOf(useRows(known));
+export function useCandidates(all: HostVerdict[], rents: boolean): HostVerdict[] {
+  const zones = zonesOf(useRows(allHosts));
   return all.filter(({ host, here }) => rents || here || !zones.has(host));
 }
 
 /** Replaces a "not enough" reason by the host's free and total capacity. */
-function plainly(reason: string, host?: Host): string {
+function explainReason(reason: string, host?: Host): string {
   const [cpus, all] = [Number(host?.cpuMillicores ?? 0), Number(host?.memoryMib ?? 0)];
   if (reason === "without enough cpu" && cpus) return t.cpus(decimal((cpus - Number(host?.usedCpuMillicores ?? 0)) / 1000), decimal(cpus / 1000));
   if (reason === "without enough memory" && all) return t.memory(mib(all - Number(host?.usedMemoryMib ?? 0)), mib(all));
   return reason;
 }
 
-export function Verdicts({ hosts, chosen }: Props) {
-  const zones = zonesOf(useRows(known));
+export function Candidates({ hosts, chosen }: Props) {
+  const zones = zonesOf(useRows(allHosts));
   if (!hosts.length) return null;
   return (
     <table class="plain verdicts">
@@ -49,7 +49,7 @@ export function Verdicts({ hosts, chosen }: Props) {
         {hosts.map((row) => (
           <tr key={row.host} class={row.here || row.host === chosen ? "chosen" : ""}>
             <td>
-              <a href={to`/hosts/${row.host}`}>{row.host}</a>
+              <a href={urlPath`/hosts/${row.host}`}>{row.host}</a>
             </td>
             <td>
               {!zones.has(row.host) && (
@@ -60,8 +60,8 @@ export function Verdicts({ hosts, chosen }: Props) {
               )}
             </td>
             <td>
-              <Sign state={row.here || row.host === chosen ? "done" : row.fits ? "ready" : "revoked"} />{" "}
-              {row.here ? t.here : row.host === chosen ? t.chosen : row.fits ? t.fits : said(row.reasons?.map((reason) => plainly(reason, hostNamed(row.host))).join("; "))}
+              <StateIcon state={row.here || row.host === chosen ? "done" : row.fits ? "ready" : "revoked"} />{" "}
+              {row.here ? t.here : row.host === chosen ? t.chosen : row.fits ? t.fits : formatMessage(row.reasons?.map((reason) => explainReason(reason, hostNamed(row.host))).join("; "))}
               {row.rental && <small> {t.rent(row.rental.machine ?? "", perHour(row.rental.priceMicrosPerHour), perMonth(row.rental.priceMicrosPerHour))}</small>}
             </td>
           </tr>

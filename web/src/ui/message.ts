@@ -16,15 +16,15 @@ const FIELDS: [what: RegExp, word: string][] = [
 const isName = (word: string) => hostNamed(word) !== undefined || vms.list().some(({ name }) => name === word);
 
 /** Capitalises the first word, unless it is the name of a host or VM, or is not a plain word. */
-function begun(said: string): string {
-  const word = /^[a-z]+(?=[\s,:;]|$)/.exec(said)?.[0];
-  return word && !isName(word) ? word.charAt(0).toUpperCase() + said.slice(1) : said;
+function capitalise(text: string): string {
+  const word = /^[a-z]+(?=[\s,:;]|$)/.exec(text)?.[0];
+  return word && !isName(word) ? word.charAt(0).toUpperCase() + text.slice(1) : text;
 }
 
-export const said = (message = "") => begun(FIELDS.reduce((words, [what, word]) => words.replace(what, word), message));
+export const formatMessage = (message = "") => capitalise(FIELDS.reduce((words, [what, word]) => words.replace(what, word), message));
 
 /** Formats a field's validation error, with readable bounds. */
-export function saidOfField(message: string, kind?: string): string {
+export function formatFieldError(message: string, kind?: string): string {
   const format = kind === "size" ? mib : count;
-  return said(message.replace(/^is [^;]*; (it must be) (\d+) to (\d+)/, (_, must: string, least: string, most: string) => `${must} ${format(least)} to ${format(most)}`));
+  return formatMessage(message.replace(/^is [^;]*; (it must be) (\d+) to (\d+)/, (_, must: string, least: string, most: string) => `${must} ${format(least)} to ${format(most)}`));
 }

@@ -1,7 +1,7 @@
 // Finds a table's control again after a rerender, in which rows move and their elements are reused.
 const CONTROLS = "a, input, button";
 
-export interface Spot {
+export interface ControlPosition {
   /** The id of the row, whichever element shows it. */
   row: string;
   cell: number;
@@ -11,13 +11,13 @@ export interface Spot {
 const rowOf = (element: Element) => element.closest<HTMLElement>("tr[data-row]");
 export const rowId = (target: EventTarget | null) => (target instanceof Element ? rowOf(target)?.dataset.row : undefined);
 
-export function spotOf(element: Element): Spot | undefined {
+export function positionOf(element: Element): ControlPosition | undefined {
   const [row, cell] = [rowOf(element), element.closest("td")];
   if (!row || !cell) return undefined;
   return { row: row.dataset.row ?? "", cell: [...row.children].indexOf(cell), control: [...cell.querySelectorAll(CONTROLS)].indexOf(element) };
 }
 
-export function controlAt(table: Element, { row, cell, control }: Spot): HTMLElement | undefined {
+export function controlAt(table: Element, { row, cell, control }: ControlPosition): HTMLElement | undefined {
   const found = table.querySelector(`tr[data-row="${CSS.escape(row)}"]`)?.children[cell];
   return found?.querySelectorAll<HTMLElement>(CONTROLS)[control];
 }

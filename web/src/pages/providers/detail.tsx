@@ -2,16 +2,16 @@
 import { useMemo, useState } from "preact/hooks";
 import { adjustPrices, changeProvider, confirmProvider, mapImage, removeProvider, setPrice } from "../../act/provider";
 import type { ListOffersResponse, Offer, Provider, Zone } from "../../api/schema";
-import { may } from "../../api/session";
+import { hasRole } from "../../api/session";
 import type { PageProps } from "../../nav/pages";
-import { to } from "../../nav/route";
+import { urlPath } from "../../nav/route";
 import { text } from "../../text/more";
-import { useAsked } from "../../ui/asked";
+import { useFetch } from "../../ui/fetch";
 import { Command, novacron } from "../../ui/command";
 import { Facts } from "../../ui/facts";
 import { Heading } from "../../ui/heading";
 import { Meter } from "../../ui/meter";
-import { absent } from "../../ui/problem";
+import { placeholderText } from "../../ui/errors";
 import { State } from "../../ui/state";
 import { type Column, Table } from "../../ui/table";
 import { Time } from "../../ui/time";
@@ -20,25 +20,25 @@ import { count, mib, perHour, perMonth } from "../../ui/units";
 const t = text.providers;
 
 const ZONES: Column<Zone>[] = [
-  { id: "zone", name: t.zone, by: ({ zone = "" }) => zone, cell: ({ zone, host }) => <a href={to`/hosts/${host}`}>{zone}</a> },
-  { id: "region", name: t.region, by: ({ region = "" }) => region, cell: ({ region }) => region },
+  { id: "zone", name: t.zone, sortKey: ({ zone = "" }) => zone, cell: ({ zone, host }) => <a href={urlPath`/hosts/${host}`}>{zone}</a> },
+  { id: "region", name: t.region, sortKey: ({ region = "" }) => region, cell: ({ region }) => region },
   { id: "state", name: text.columns.state, cell: ({ status }) => <State state={status} /> },
   { id: "types", name: t.types, number: true, wide: true, cell: ({ machineTypes }) => count(machineTypes) },
   { id: "priced", name: t.priced, wide: true, cell: ({ pricedAt }) => <Time at={pricedAt} /> },
 ];
 
 const offers = (provider: string): Column<Offer>[] => [
-  { id: "machine", name: t.machine, share: 1.5, by: ({ machine = "" }) => machine, cell: ({ machine, arm, shared }) => <>{machine} <small>{[arm && "ARM", shared && t.shared].filter(Boolean).join(", ")}</small></> },
-  { id: "region", name: t.region, wide: true, by: ({ region = "" }) => region, cell: ({ region }) => region },
-  { id: "cpus", name: text.columns.cpus, number: true, share: 0.7, by: ({ vcpus = 0 }) => vcpus, cell: ({ vcpus }) => vcpus },
-  { id: "memory", name: text.columns.memory, number: true, by: ({ memoryMib = 0 }) => memoryMib, cell: ({ memoryMib }) => mib(memoryMib) },
-  { id: "cost", name: t.hourly, number: true, share: 1.3, by: ({ priceMicrosPerHour }) => Number(priceMicrosPerHour ?? 0), cell: ({ priceMicrosPerHour }) => (priceMicrosPerHour ? perHour(priceMicrosPerHour) : t.unknown) },
+  { id: "machine", name: t.machine, share: 1.5, sortKey: ({ machine = "" }) => machine, cell: ({ machine, arm, shared }) => <>{machine} <small>{[arm && "ARM", shared && t.shared].filter(Boolean).join(", ")}</small></> },
+  { id: "region", name: t.region, wide: true, sortKey: ({ region = "" }) => region, cell: ({ region }) => region },
+  { id: "cpus", name: text.columns.cpus, number: true, share: 0.7, sortKey: ({ vcpus = 0 }) => vcpus, cell: ({ vcpus }) => vcpus },
+  { id: "memory", name: text.columns.memory, number: true, sortKey: ({ memoryMib = 0 }) => memoryMib, cell: ({ memoryMib }) => mib(memoryMib) },
+  { id: "cost", name: t.hourly, number: true, share: 1.3, sortKey: ({ priceMicrosPerHour }) => Number(priceMicrosPerHour ?? 0), cell: ({ priceMicrosPerHour }) => (priceMicrosPerHour ? perHour(priceMicrosPerHour) : t.unknown) },
   { id: "month", name: t.month, number: true, wide: true, cell: ({ priceMicrosPerHour }) => (priceMicrosPerHour ? perMonth(priceMicrosPerHour) : "") },
   {
     id: "actions",
     name: text.operations.actions,
     cell: (offer) =>
-      may("admin", "cluster") && (
+      hasRole("admin", "cluster") && (
         <button type="button" class="small" onClick={() => setPrice(provider, offer)}>
           {t.setPrice}
         </button>
@@ -47,14 +47,14 @@ const offers = (provider: string): Column<Offer>[] => [
 ];
 
 export function ProviderPage({ names: [name = ""] }: PageProps) {
-  const { value: provider, error } = useAsked<Provider>(to`/v1/providers/${name}`, { kinds: ["provider", "region", "vm"], tells: true });
+  const { value: provider, error } = useFetch<Provider>(urlPath`/v1/providers/${name}`, { kinds: ["provider", "region", "vm"], showsError: true });
   const within: [string, string] = [text.pages.providers ?? "", "/providers"];
-  if (!provider) return <Heading title={name} within={within}>{absent(error, t.missing)}</Heading>;
+  if (!provider) return <Heading title={name} within={within}>{placeholderText(error, t.missing)}</Heading>;
   const cost = Number(provider.priceMicrosPerHour ?? 0);
-  const most = Number(provider.priceMaxMicrosPerHour ?? 0);
+  const limit = Number(provider.priceMaxMicrosPerHour ?? 0);
   return (
     <>
-      <Heading title={name} within={within} actions={may("admin", "cluster") && <Actions provider={provider} />}>
+      <Heading title={name} within={within} actions={hasRole("admin", "cluster") && <Actions provider={provider} />}>
         <State state={provider.status} />
         <span>{t.total(perHour(cost), perMonth(cost))}</span>
       </Heading>
@@ -62,8 +62,8 @@ export function ProviderPage({ names: [name = ""] }: PageProps) {
       <div class="two">
         <section>
           <h2>{t.limits}</h2>
-          <Meter label={t.cost} part={cost} whole={most} words={text.overview.of(perHour(cost), perHour(most))} />
-          <Meter label={text.columns.cpus} part={provider.vcpus ?? 0} whole={provider.vcpusMax ?? 0} words={text.overview.of(count(provider.vcpus), count(provider.vcpusMax))} />
+          <Meter label={t.cost} part={cost} whole={limit} caption={text.overview.of(perHour(cost), perHour(limit))} />
+          <Meter label={text.columns.cpus} part={provider.vcpus ?? 0} whole={provider.vcpusMax ?? 0} caption={text.overview.of(count(provider.vcpus), count(provider.vcpusMax))} />
         </section>
         <section>
           <h2>{t.account}</h2>
@@ -83,7 +83,7 @@ export function ProviderPage({ names: [name = ""] }: PageProps) {
       </div>
       <section>
         <h2>{t.zones}</h2>
-        <Table minor name={t.zones} columns={ZONES} rows={provider.zones ?? []} id={({ host = "" }) => host} order="zone" />
+        <Table secondary name={t.zones} columns={ZONES} rows={provider.zones ?? []} id={({ host = "" }) => host} order="zone" />
       </section>
       <Offers name={name} />
       <Command line={novacron("provider get", [name])} />
@@ -121,7 +121,7 @@ function Offers({ name }: { name: string }) {
   const [gib, setGib] = useState("4");
   const query = `vcpus=${Math.floor(Number(vcpus)) || 0}&memoryMib=${Math.round(Number(gib) * 1024) || 0}`;
   const columns = useMemo(() => offers(name), [name]);
-  const { value } = useAsked<ListOffersResponse>(`${to`/v1/providers/${name}/offers`}?${query}`, { kinds: ["provider", "region"] });
+  const { value } = useFetch<ListOffersResponse>(`${urlPath`/v1/providers/${name}/offers`}?${query}`, { kinds: ["provider", "region"] });
   return (
     <section>
       <header>
@@ -133,7 +133,7 @@ function Offers({ name }: { name: string }) {
           {t.gib} <input class="short" inputMode="numeric" value={gib} onInput={(event) => setGib(event.currentTarget.value)} />
         </label>
       </header>
-      <Table minor name={t.offers} columns={columns} rows={value?.offers ?? []} id={({ region, machine }) => `${region}/${machine}`} empty={value && <p>{t.noOffers}</p>} />
+      <Table secondary name={t.offers} columns={columns} rows={value?.offers ?? []} id={({ region, machine }) => `${region}/${machine}`} empty={value && <p>{t.noOffers}</p>} />
     </section>
   );
 }

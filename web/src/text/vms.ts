@@ -14,11 +14,11 @@ const runPolicies: Options = [
   ["manual", "Leave it off"],
 ];
 
-export const things = {
+export const vmTexts = {
   vms: {
     filter: "Filter VMs",
     count: (shown: number, all: number) => (shown === all ? `${n(all)} in total` : `${n(shown)} of ${n(all)}`),
-    cut: (count: number) => `The first ${n(count)}. Filter to look through all.`,
+    truncated: (count: number) => `The first ${n(count)}. Filter to look through all.`,
     loading: "Loading…",
     none: "Nothing matches the filter.",
     all: "Show all",
@@ -51,7 +51,7 @@ export const things = {
     rules: "Placement rules",
     rented: "Rented machine",
     id: "ID",
-    lately: "Latest operations",
+    recent: "Latest operations",
     placementHint: "Whether each host could take this VM now, and why not. The best comes first. What this VM uses itself is not counted.",
   },
   create: {
@@ -72,7 +72,7 @@ export const things = {
     exists: (name: string) => `There is a VM called ${name} already.`,
     goesTo: (host: string) => `It would run on ${host}.`,
     fine: "It can be created.",
-    lookAbove: "Correct the marked fields.",
+    fixFields: "Correct the marked fields.",
     import: "From Proxmox VE, VMware or VirtualBox",
     importHint: "This command brings a VM with its disk and settings. It first shows what becomes of each setting.",
     failovers,

@@ -3,19 +3,19 @@ import type { ListOperationsResponse, Operation } from "../../api/schema";
 import { operations, vms } from "../../live/cluster";
 import { useRows } from "../../live/rows";
 import type { PageProps } from "../../nav/pages";
-import { to } from "../../nav/route";
+import { urlPath } from "../../nav/route";
 import { text } from "../../text";
-import { useAsked } from "../../ui/asked";
+import { useFetch } from "../../ui/fetch";
 import { Command, novacron } from "../../ui/command";
 import { Facts } from "../../ui/facts";
 import { Heading } from "../../ui/heading";
 import { HostName } from "../../ui/host-name";
-import { absent } from "../../ui/problem";
+import { placeholderText } from "../../ui/errors";
 import { type Column, Table } from "../../ui/table";
-import { span, Time } from "../../ui/time";
+import { formatDuration, Time } from "../../ui/time";
 import { OperationActions } from "./actions";
 import { operationName, OperationState, operationState, Subject } from "./line";
-import { Course } from "./steps";
+import { StepList } from "./steps";
 
 const t = text.operations;
 
@@ -25,22 +25,22 @@ function hostOf(project?: string, name?: string) {
   return vm && vm.host ? <HostName name={vm.host} /> : null;
 }
 
-const PARTS: Column<Operation>[] = [
-  { id: "of", name: t.of, share: 2, by: ({ vm, host }) => vm || host || "", cell: (row) => <Subject operation={row} /> },
-  { id: "state", name: text.columns.state, by: operationState, cell: (row) => <OperationState operation={row} /> },
-  { id: "took", name: t.took, number: true, wide: true, cell: ({ createdAt = "", endedAt }) => endedAt && span(Date.parse(endedAt) - Date.parse(createdAt)) },
+const CHILD_COLUMNS: Column<Operation>[] = [
+  { id: "of", name: t.of, share: 2, sortKey: ({ vm, host }) => vm || host || "", cell: (row) => <Subject operation={row} /> },
+  { id: "state", name: text.columns.state, sortKey: operationState, cell: (row) => <OperationState operation={row} /> },
+  { id: "took", name: t.took, number: true, wide: true, cell: ({ createdAt = "", endedAt }) => endedAt && formatDuration(Date.parse(endedAt) - Date.parse(createdAt)) },
   { id: "host", name: t.nowOn, wide: true, share: 1.5, cell: ({ project, vm }) => hostOf(project, vm) },
   { id: "message", name: t.message, share: 3, cell: (row) => <span class="reason">{row.message}</span> },
 ];
 
 export function OperationPage({ names: [id = ""] }: PageProps) {
   const live = useRows(operations);
-  const known = live.find((row) => row.id === id);
-  const asked = useAsked<Operation>(known ? undefined : to`/v1/operations/${id}`, { tells: true });
-  const operation = known ?? asked.value;
-  const earlier = useAsked<ListOperationsResponse>(`/v1/operations?page.pageSize=1000&page.filter=parent%3D${encodeURIComponent(id)}`).value?.operations ?? [];
+  const cached = live.find((row) => row.id === id);
+  const fetched = useFetch<Operation>(cached ? undefined : urlPath`/v1/operations/${id}`, { showsError: true });
+  const operation = cached ?? fetched.value;
+  const earlier = useFetch<ListOperationsResponse>(`/v1/operations?page.pageSize=1000&page.filter=parent%3D${encodeURIComponent(id)}`).value?.operations ?? [];
   const within: [string, string] = [text.pages.operations ?? "", "/operations"];
-  if (!operation) return <Heading title={id} within={within}>{absent(asked.error, t.missing)}</Heading>;
+  if (!operation) return <Heading title={id} within={within}>{placeholderText(fetched.error, t.missing)}</Heading>;
   const latest = new Map([...earlier, ...live.filter(({ parent }) => parent === id)].map((row) => [row.id, row]));
   return (
     <>
@@ -49,7 +49,7 @@ export function OperationPage({ names: [id = ""] }: PageProps) {
         <Subject operation={operation} />
       </Heading>
       <section>
-        <Course operation={operation} />
+        <StepList operation={operation} />
       </section>
       <Facts
         of={[
@@ -58,7 +58,7 @@ export function OperationPage({ names: [id = ""] }: PageProps) {
           [t.priority, operation.priority],
           [t.failures, operation.failures],
           [t.policy, operation.migrationPolicy],
-          [t.partOf, operation.parent && <a href={to`/operations/${operation.parent}`}>{operation.parent}</a>],
+          [t.partOf, operation.parent && <a href={urlPath`/operations/${operation.parent}`}>{operation.parent}</a>],
           [t.asked, <Time at={operation.createdAt} />],
           [t.ended, operation.endedAt && <Time at={operation.endedAt} />],
           [t.trace, operation.traceId && <code>{operation.traceId}</code>],
@@ -67,7 +67,7 @@ export function OperationPage({ names: [id = ""] }: PageProps) {
       {latest.size > 0 && (
         <section>
           <h2>{t.parts(latest.size)}</h2>
-          <Table minor name={t.parts(latest.size)} columns={PARTS} rows={[...latest.values()]} id={({ id = "" }) => id} order="of" />
+          <Table secondary name={t.parts(latest.size)} columns={CHILD_COLUMNS} rows={[...latest.values()]} id={({ id = "" }) => id} order="of" />
         </section>
       )}
       <Command line={novacron("operation get", [operation.id])} />

@@ -1,15 +1,15 @@
 // The overview's sections: VM phases, capacity, hosts and nodes.
 import type { Cluster, Host, Provider, Vm } from "../../api/schema";
-import { may } from "../../api/session";
-import { missing } from "../../live/known";
-import { to } from "../../nav/route";
+import { hasRole } from "../../api/session";
+import { unreachableSince } from "../../live/freshness";
+import { urlPath } from "../../nav/route";
 import { text } from "../../text";
 import { Bar, Meter } from "../../ui/meter";
-import { Sign, State, look } from "../../ui/state";
+import { StateIcon, State, appearance } from "../../ui/state";
 import { clockTime } from "../../ui/time";
 import { count, decimal, mib, perHour, perMonth, percent } from "../../ui/units";
 import { hostState, load } from "../hosts/load";
-import { silentNodes } from "./problems";
+import { unreachableNodes } from "./problems";
 
 const t = text.overview;
 
@@ -27,7 +27,7 @@ export function Phases({ vms }: { vms: Vm[] }) {
       </h2>
       <div class="stack" aria-hidden="true">
         {rows.map(([phase, part]) => (
-          <span key={phase} class={look(phase)[0]} style={{ flexGrow: `${part}` }} />
+          <span key={phase} class={appearance(phase)[0]} style={{ flexGrow: `${part}` }} />
         ))}
       </div>
       <ul>
@@ -39,7 +39,7 @@ export function Phases({ vms }: { vms: Vm[] }) {
           </li>
         ))}
       </ul>
-      {!vms.length && may("operator") && <a href="/vms/new">{text.create.first}</a>}
+      {!vms.length && hasRole("operator") && <a href="/vms/new">{text.create.first}</a>}
     </section>
   );
 }
@@ -51,16 +51,16 @@ const sum = (hosts: Host[], field: "cpuMillicores" | "usedCpuMillicores" | "memo
 export function Capacity({ hosts, providers }: { hosts: Host[]; providers: Provider[] }) {
   const ready = hosts.filter(({ status }) => status === "ready");
   const [cpu, cpus] = [sum(ready, "usedCpuMillicores") / 1000, sum(ready, "cpuMillicores") / 1000];
-  const [memory, memories] = [sum(ready, "usedMemoryMib"), sum(ready, "memoryMib")];
+  const [memory, totalMemory] = [sum(ready, "usedMemoryMib"), sum(ready, "memoryMib")];
   const [disk, disks] = [sum(ready, "usedDiskMib"), sum(ready, "diskMib")];
   const cost = providers.reduce((total, provider) => total + Number(provider.priceMicrosPerHour ?? 0), 0);
   const machines = providers.reduce((total, provider) => total + (provider.machines ?? 0), 0);
   return (
     <section>
       <h2>{t.capacity}</h2>
-      <Meter label={t.cpus} part={cpu} whole={cpus} words={t.of(decimal(cpu), decimal(cpus))} />
-      <Meter label={t.memory} part={memory} whole={memories} words={t.of(mib(memory), mib(memories))} />
-      <Meter label={t.disk} part={disk} whole={disks} words={t.of(mib(disk), mib(disks))} />
+      <Meter label={t.cpus} part={cpu} whole={cpus} caption={t.of(decimal(cpu), decimal(cpus))} />
+      <Meter label={t.memory} part={memory} whole={totalMemory} caption={t.of(mib(memory), mib(totalMemory))} />
+      <Meter label={t.disk} part={disk} whole={disks} caption={t.of(mib(disk), mib(disks))} />
       {providers.length > 0 && (
         <p class="rented">
           <a href="/providers">{t.rented(machines)}</a>
@@ -90,8 +90,8 @@ export function HostMap({ hosts }: { hosts: Host[] }) {
       <ul class={named ? "named" : "many"}>
         {sorted.map((host) => (
           <li key={host.id}>
-            <a href={to`/hosts/${host.name}`} title={t.hostTitle(host.name ?? "", host.vms ?? 0, percent(load(host), 1))}>
-              <Sign state={hostState(host)} />
+            <a href={urlPath`/hosts/${host.name}`} title={t.hostTitle(host.name ?? "", host.vms ?? 0, percent(load(host), 1))}>
+              <StateIcon state={hostState(host)} />
               <span class="name">{host.name}</span>
               {hostState(host) !== "ready" && <span class="unseen">{text.states[hostState(host)] ?? hostState(host)}</span>}
               <Bar share={load(host)} />
@@ -105,8 +105,8 @@ export function HostMap({ hosts }: { hosts: Host[] }) {
 }
 
 export function Nodes({ cluster }: { cluster: Cluster }) {
-  const silent = silentNodes(cluster);
-  const since = new Map(missing(cluster.nodes).flatMap(({ node, since }) => (since ? [[node, since] as const] : [])));
+  const unreachable = unreachableNodes(cluster);
+  const since = new Map(unreachableSince(cluster.nodes).flatMap(({ node, since }) => (since ? [[node, since] as const] : [])));
   return (
     <section>
       <h2>
@@ -115,8 +115,8 @@ export function Nodes({ cluster }: { cluster: Cluster }) {
       <ul class="nodes">
         {cluster.nodes?.map((node) => (
           <li key={node.id}>
-            <State state={silent.includes(node) ? "silent" : node.role} word={node.name} />
-            <span>{silent.includes(node) ? text.states.silent : cluster.leader ? text.states[node.role ?? ""] : t.answers}</span>
+            <State state={unreachable.includes(node) ? "silent" : node.role} word={node.name} />
+            <span>{unreachable.includes(node) ? text.states.silent : cluster.leader ? text.states[node.role ?? ""] : t.answers}</span>
             <small>{since.has(node) ? t.since(clockTime(since.get(node) ?? 0)) : `${t.disk} ${percent(node.diskUsedPercent ?? 0, 100)}`}</small>
           </li>
         ))}

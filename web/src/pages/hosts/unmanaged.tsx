@@ -1,11 +1,11 @@
 // A host's orphaned disks and foreign VMs.
 import { send } from "../../api/call";
 import type { Host, ListForeignVmsResponse, ListOrphansResponse, Orphan } from "../../api/schema";
-import { may } from "../../api/session";
-import { to } from "../../nav/route";
+import { hasRole } from "../../api/session";
+import { urlPath } from "../../nav/route";
 import { text } from "../../text";
-import { Act } from "../../ui/act";
-import { useAsked } from "../../ui/asked";
+import { ActionDialog } from "../../ui/action-dialog";
+import { useFetch } from "../../ui/fetch";
 import { Command, novacron } from "../../ui/command";
 import { openDialog } from "../../ui/dialog";
 import { State } from "../../ui/state";
@@ -16,28 +16,28 @@ const t = text.hosts;
 function remove(host: string, orphan: Orphan, done: () => void): void {
   const name = orphan.name || orphan.orphan || "";
   openDialog(
-    <Act
+    <ActionDialog
       title={t.deleteOrphan(name)}
       verb={text.form.delete}
       danger
       confirm={name}
       command={() => novacron("host delete-orphan", [host, orphan.orphan], { "end-guest": orphan.running })}
       run={async () => {
-        await send("DELETE", `${to`/v1/hosts/${host}/orphans/${orphan.orphan}`}${orphan.running ? "?endGuest=true" : ""}`);
+        await send("DELETE", `${urlPath`/v1/hosts/${host}/orphans/${orphan.orphan}`}${orphan.running ? "?endGuest=true" : ""}`);
         // The deletion causes no event, so refetch.
         done();
       }}
     >
       <p>{t.deleteOrphanEffect(bytes(orphan.sizeBytes))}</p>
-    </Act>,
+    </ActionDialog>,
   );
 }
 
-export function LeftBehind({ host }: { host: Host }) {
+export function Unmanaged({ host }: { host: Host }) {
   const reached = host.status === "ready" ? host.name : undefined;
-  const { value, again } = useAsked<ListOrphansResponse>(reached && to`/v1/hosts/${reached}/orphans`);
+  const { value, refetch } = useFetch<ListOrphansResponse>(reached && urlPath`/v1/hosts/${reached}/orphans`);
   const orphans = value?.orphans ?? [];
-  const foreign = useAsked<ListForeignVmsResponse>(reached && host.foreign ? to`/v1/hosts/${reached}/foreign` : undefined).value?.vms ?? [];
+  const foreign = useFetch<ListForeignVmsResponse>(reached && host.foreign ? urlPath`/v1/hosts/${reached}/foreign` : undefined).value?.vms ?? [];
   return (
     <>
       {orphans.length > 0 && (
@@ -52,8 +52,8 @@ export function LeftBehind({ host }: { host: Host }) {
                   <td>{bytes(orphan.sizeBytes)}</td>
                   <td>{orphan.reason}</td>
                   <td>
-                    {may("admin", "cluster") && (
-                      <button type="button" class="small danger-text" onClick={() => remove(host.name ?? "", orphan, again)}>
+                    {hasRole("admin", "cluster") && (
+                      <button type="button" class="small danger-text" onClick={() => remove(host.name ?? "", orphan, refetch)}>
                         {text.form.delete}
                       </button>
                     )}

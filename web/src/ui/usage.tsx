@@ -2,8 +2,8 @@
 import type { Sample, Series } from "../api/schema";
 import { setQuery, useQuery } from "../nav/route";
 import { text } from "../text";
-import { problem } from "./problem";
-import { useAsked } from "./asked";
+import { errorMessage } from "./errors";
+import { useFetch } from "./fetch";
 import { Chart } from "./chart";
 import { Choices } from "./filter";
 import { bytes, decimal } from "./units";
@@ -26,10 +26,10 @@ const disk = (sample: Sample) => (sample.diskReadBytesPerSecond ?? 0) + (sample.
 const network = (sample: Sample) => (sample.receivedBytesPerSecond ?? 0) + (sample.sentBytesPerSecond ?? 0);
 const rate = (value: number) => `${bytes(Math.round(value))}/s`;
 
-export function UseOverTime({ path, cpus, memoryBytes }: Props) {
+export function UsageCharts({ path, cpus, memoryBytes }: Props) {
   const period = useQuery("period") || "3600";
-  const [, name = "", every] = PERIODS.find(([seconds]) => seconds === period) ?? [];
-  const { value, error } = useAsked<Series>(`${path}/metrics?sinceSeconds=${period}`, { every, tells: true });
+  const [, name = "", pollMs] = PERIODS.find(([seconds]) => seconds === period) ?? [];
+  const { value, error } = useFetch<Series>(`${path}/metrics?sinceSeconds=${period}`, { pollMs, showsError: true });
   const samples = value?.samples ?? [];
   const until = Number(value?.until ?? 0);
   const time = { samples, from: until - Number(period), until, step: value?.stepSeconds ?? 10 };
@@ -51,7 +51,7 @@ export function UseOverTime({ path, cpus, memoryBytes }: Props) {
           </p>
         </>
       ) : (
-        <p class="hint">{value ? (value.silent?.length ? "" : t.nothing) : error ? problem(error) : text.foot.connecting}</p>
+        <p class="hint">{value ? (value.silent?.length ? "" : t.nothing) : error ? errorMessage(error) : text.footer.connecting}</p>
       )}
       {value?.silent?.length ? <p class="hint">{t.silent(value.silent)}</p> : null}
     </section>

@@ -2,14 +2,14 @@
 import { type ComponentChildren, isValidElement } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { text } from "../text";
-import { allRight, wrong } from "./check";
+import { allValid, validationError } from "./validate";
 import { Command } from "./command";
 import { Dialog, closeDialog, openDialog } from "./dialog";
 import { type Values, filled, useDraft } from "./draft";
 import { Field, type FieldSpec } from "./field";
 import { type Group, Groups } from "./groups";
-import { useObstacle } from "./outdated";
-import { fieldError, problem } from "./problem";
+import { useBlocker } from "./outdated";
+import { fieldError, errorMessage } from "./errors";
 
 interface Props {
   title: string;
@@ -32,27 +32,27 @@ interface Props {
   children?: ComponentChildren;
 }
 
-export function Act({ title, verb, dismiss = text.form.cancel, danger, confirm, fields: first = [], groups = [], command, run, children }: Props) {
+export function ActionDialog({ title, verb, dismiss = text.form.cancel, danger, confirm, fields: first = [], groups = [], command, run, children }: Props) {
   const fields = [...first, ...groups.flatMap((group) => group.fields)];
-  const { typed, set, forget } = useDraft(title);
+  const { typed, set, discard } = useDraft(title);
   const values = filled(fields, typed);
-  const [repeated, setRepeated] = useState("");
+  const [confirmation, setConfirmation] = useState("");
   const [busy, setBusy] = useState(false);
   const [error, setError] = useState<unknown>();
-  const obstacle = useObstacle();
+  const blocker = useBlocker();
   const open = useRef(true);
   useEffect(() => () => void (open.current = false), []);
   const cancel = () => {
-    forget();
+    discard();
     closeDialog();
   };
   const submit = async (event: Event) => {
     event.preventDefault();
-    if (!allRight(fields, values)) return;
+    if (!allValid(fields, values)) return;
     setBusy(true);
     try {
       const next = await run?.(values, typed);
-      forget();
+      discard();
       // The user may have closed this dialog and opened another one meanwhile.
       if (!open.current) return;
       isValidElement(next) ? openDialog(next) : closeDialog();
@@ -69,7 +69,7 @@ export function Act({ title, verb, dismiss = text.form.cancel, danger, confirm, 
       key={field.name}
       {...field}
       current={values[field.name] ?? ""}
-      error={wrong(field, values[field.name]) ?? fieldError(error, field.path ?? field.name)}
+      error={validationError(field, values[field.name]) ?? fieldError(error, field.path ?? field.name)}
       onChange={(value) => set(field, value)}
     />
   );
@@ -78,19 +78,19 @@ export function Act({ title, verb, dismiss = text.form.cancel, danger, confirm, 
       <form onSubmit={submit}>
         {children}
         <Groups groups={[{ id: "", title: "", fields: first }, ...groups]} values={values} input={input} />
-        {confirm && <Field name="confirm" label={text.form.confirm(confirm)} required current={repeated} onChange={setRepeated} />}
+        {confirm && <Field name="confirm" label={text.form.confirm(confirm)} required current={confirmation} onChange={setConfirmation} />}
         {error !== undefined && (
           <p class="wrong" role="alert">
-            {problem(error, paths) || text.create.lookAbove}
+            {errorMessage(error, paths) || text.create.fixFields}
           </p>
         )}
-        {run && obstacle && <p class="wrong">{obstacle}</p>}
+        {run && blocker && <p class="wrong">{blocker}</p>}
         <div class="buttons">
           <button type="button" onClick={cancel}>
             {run ? dismiss : text.form.close}
           </button>
           {run && (
-            <button class={danger ? "danger" : "main"} autofocus={direct} disabled={busy || obstacle !== undefined || (confirm !== undefined && repeated !== confirm)}>
+            <button class={danger ? "danger" : "main"} autofocus={direct} disabled={busy || blocker !== undefined || (confirm !== undefined && confirmation !== confirm)}>
               {busy ? text.form.busy : verb}
             </button>
           )}

@@ -1,37 +1,37 @@
 // Texts of actions: verbs, effects and confirmations.
 import { n, vms } from "./count";
-import type { Deed } from "../act/vm";
+import type { VmAction } from "../act/vm";
 
-const verbs: Record<Deed, string> = { start: "Start", resume: "Resume", stop: "Stop", reboot: "Reboot", pause: "Pause", migrate: "Migrate", delete: "Delete" };
+const verbs: Record<VmAction, string> = { start: "Start", resume: "Resume", stop: "Stop", reboot: "Reboot", pause: "Pause", migrate: "Migrate", delete: "Delete" };
 
-const effects: Record<Deed, string> = {
+const effects: Record<VmAction, string> = {
   start: "The guest boots.",
-  resume: "The guest goes on where it was paused.",
+  resume: "The guest continues where it was paused.",
   stop: "The guest is asked to shut down. If it does not, it is powered off after a minute.",
   reboot: "The guest is shut down and started again. Changes that wait for the next start take effect.",
-  pause: "The guest stops at once and keeps its memory. It answers nobody until it is resumed.",
+  pause: "The guest stops at once and keeps its memory. It does not respond until it is resumed.",
   migrate: "The guest keeps running while it is copied, with a short pause at the end.",
   delete: "The guest ends, and all its disks are deleted. This cannot be undone.",
 };
 
 const hostVerbs: Record<string, string> = { cordon: "Cordon", drain: "Drain", uncordon: "Open", restore: "Restore", confirmDead: "Confirmation" };
 
-export const deeds = {
-  vmActs: {
+export const actions = {
+  vmActions: {
     verbs,
     effects,
     title: (verb: string, name: string) => `${verb} ${name}?`,
     asked: (verb: string, name: string) => `${verb} ${name}: accepted`,
     many: vms,
     names: (names: string[], more: number) => names.join(", ") + (more > 0 ? ` and ${n(more)} more` : ""),
-    left: (count: number) => `${n(count)} of those selected are left out: it makes no sense in their state.`,
+    left: (count: number) => `${n(count)} of the selected VMs are skipped: their state does not allow it.`,
     force: "Power off at once",
     forceHint: "The guest is not asked. Data that it has not written to disk is lost.",
     protected: "It is protected from deletion. To delete it, first turn that off under Change.",
     target: "To host",
     best: "The best that fits",
     load: (host: string, load: string) => `${host} (${load} in use)`,
-    nowhere: "No other host can take it now. Placement says why.",
+    noTarget: "No other host can take it now. Placement says why.",
     moveDisks: "The VM is off: its disks move to the other host.",
   },
   hostVerbs,
@@ -48,7 +48,7 @@ export const deeds = {
     pools: "Pools",
     can: "Supports",
     free: "Free disk space",
-    promised: "Allocated",
+    allocated: "Allocated",
     empty: "No VMs here.",
     fencing: "Fencing",
     fencings: { none: "none", guard: "guard", watchdog: "guard and watchdog" } as Record<string, string>,
@@ -108,7 +108,7 @@ export const deeds = {
     copied: (share: string) => `${share} copied`,
     retry: "Retry",
     resume: "Resume step",
-    retried: "It goes on.",
+    retried: "The operation continues.",
     cancel: "Cancel",
     cancelTitle: (what: string) => `Cancel “${what}”?`,
     cancelVerb: "Cancel operation",
@@ -116,7 +116,7 @@ export const deeds = {
     cancelEffect: "What it has done so far is undone.",
     abandon: "Abandon",
     abandonTitle: (what: string) => `Abandon “${what}”?`,
-    abandonEffect: "It is given up where it is. What was wanted before it is wanted again.",
+    abandonEffect: "The operation stops at its current step. The previous desired state is restored.",
     queues: "Queues",
     class: "Class",
     running: "Running",
@@ -136,7 +136,7 @@ export const deeds = {
     severity: "Severity",
     about: "About",
     summary: "Summary",
-    summaryHint: "One sentence for whoever is notified.",
+    summaryHint: "One sentence for the notification.",
     since: "Since",
     acknowledge: "Acknowledge",
     acknowledged: (rule: string, name: string) => `${rule} ${name}: acknowledged`,

@@ -1,0 +1,25 @@
+// Formats errors for users.
+import { ApiError, noQuorum } from "../api/call";
+import { text } from "../text";
+import { formatMessage } from "./message";
+
+/** Formats an error. Omits validation errors for `shownFields`, which appear at their fields. */
+export function errorMessage(error: unknown, shownFields: string[] = []): string {
+  if (!(error instanceof ApiError)) return error instanceof Error ? error.message : String(error);
+  if (error.status === 0) return noQuorum.get() ? text.form.noQuorum : text.form.unreachable;
+  const left = Object.entries(error.fields).filter(([field]) => !shownFields.some((path) => matches(field, path)));
+  return formatMessage(Object.keys(error.fields).length ? left.map(([field, what]) => `${field} ${what}`).join("; ") : error.message);
+}
+
+export const matches = (field: string, path: string) => field === path || field.endsWith(`.${path}`) || field.startsWith(`${path}.`);
+
+export function fieldError(error: unknown, path: string): string | undefined {
+  if (!(error instanceof ApiError)) return undefined;
+  return Object.entries(error.fields).find(([field]) => matches(field, path))?.[1];
+}
+
+/** The placeholder for an object's page: loading, not found, or an error. */
+export function placeholderText(error: unknown, missing: string): string {
+  if (error === undefined) return text.footer.connecting;
+  return error instanceof ApiError && error.status === 404 ? missing : errorMessage(error);
+}
