@@ -206,7 +206,7 @@ fn name_nodes(file: &Path, access: Access, nodes: Vec<String>) -> Result<()> {
 
 /// Writes and syncs a temporary file that can be renamed to `file`.
 fn written(file: &Path, access: &Access) -> Result<NamedTempFile> {
-    let mut part = NamedTempFile::new_in(file.parent().context("it is a file")?)?;
+    let mut part = NamedTempFile::new_in(file.parent().context("the path has no parent directory")?)?;
     part.write_all(serde_json::to_string_pretty(access)?.as_bytes())?;
     part.as_file().sync_all()?;
     Ok(part)

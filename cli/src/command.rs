@@ -93,7 +93,7 @@ pub enum Command {
     ///
     /// It prints an address and a code, which you confirm in any browser. You are signed in for 8 hours.
     Login(login::Login),
-    /// Sign out again.
+    /// Sign out.
     Logout,
     /// Manage the identity providers with which people sign in.
     #[command(subcommand)]

@@ -3,7 +3,7 @@
 //!
 //! Exit codes: 0 done, 1 error, 2 wrong usage, 3 the VM is unplaceable or its operation is stuck, 4 not found, 5
 //! changed concurrently or exists already, 6 not allowed, 7 `--timeout` expired, 130 Ctrl-C.
-#![allow(clippy::print_stdout, clippy::print_stderr, reason = "this is what speaks to people")]
+#![allow(clippy::print_stdout, clippy::print_stderr, reason = "this crate prints the CLI's output")]
 
 mod access;
 mod ask;
@@ -47,7 +47,7 @@ use serde_json::Value;
 use output::Output;
 use progress::Pending;
 
-/// What every operator command understands.
+/// The options of every operator command.
 #[derive(Clone, Debug, Args)]
 pub struct Common {
     #[command(flatten)]

@@ -12,7 +12,7 @@ use crate::{
     when,
 };
 
-/// How what is used now is shown.
+/// Sort order and row limit of `vm top` and `host top`.
 #[derive(Args, Clone, Debug)]
 pub struct Order {
     /// Sort by this, the highest first.
@@ -23,7 +23,7 @@ pub struct Order {
     limit: Option<usize>,
 }
 
-/// What is used.
+/// The metric to sort by.
 #[derive(Clone, Copy, Debug, ValueEnum)]
 enum By {
     /// CPU time.
@@ -40,7 +40,7 @@ enum By {
     Sent,
 }
 
-/// From when on, and how far apart.
+/// The time range and resolution of metrics.
 #[derive(Args, Clone, Debug)]
 pub struct Window {
     /// How far back: seconds, or with a unit as in 6h.

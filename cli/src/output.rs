@@ -31,7 +31,7 @@ pub enum Format {
     Wide,
     /// JSON, as the API returns it.
     Json,
-    /// The same as YAML.
+    /// YAML, with the same fields.
     Yaml,
     /// JSON, one object per line.
     Ndjson,

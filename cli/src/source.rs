@@ -134,7 +134,7 @@ impl Source {
 /// Fails once the caller has been cancelled.
 fn expect_caller(waits: &Weak<()>) -> std::io::Result<()> {
     match waits.strong_count() {
-        0 => Err(std::io::Error::other("nobody waits for it any more")),
+        0 => Err(std::io::Error::other("the command was cancelled")),
         _ => Ok(()),
     }
 }

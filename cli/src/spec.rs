@@ -10,7 +10,7 @@ use client::v1;
 
 use crate::{exit::Exit, price};
 
-/// What a VM is to be like; what is not given stays as it is.
+/// Flags that set a VM's spec. Fields without a flag keep their values.
 #[derive(Clone, Debug, Default, Args)]
 pub struct SpecFlags {
     /// The number of virtual CPUs.
@@ -28,10 +28,10 @@ pub struct SpecFlags {
     /// Add an empty disk of this size; repeat for more.
     #[arg(long = "disk", value_name = "MIB", value_parser = parse_mib)]
     disks: Vec<u32>,
-    /// The pool, a storage that several hosts share, for the disks. `host list -o wide` shows pools.
+    /// The shared storage pool for the disks. `host list -o wide` shows pools.
     #[arg(long, value_name = "NAME")]
     pool: Option<String>,
-    /// A network card on `nat` or `bridge:NAME`; repeat for more. `none` for no card.
+    /// A network card on `nat` or `bridge:NAME`; repeat for more. `none` for no NIC.
     #[arg(long = "nic", value_name = "NETWORK")]
     nics: Vec<String>,
     /// Text to append to the kernel command line, for images with a kernel.
@@ -42,7 +42,7 @@ pub struct SpecFlags {
     /// next start.
     #[arg(long, value_name = "MODEL")]
     cpu: Option<String>,
-    /// What starts the guest: `bios`, `uefi`, or `uefi-secure` for UEFI with Secure Boot. Takes effect at the next start.
+    /// The firmware: `bios`, `uefi`, or `uefi-secure` for UEFI with Secure Boot. Takes effect at the next start.
     #[arg(long, value_name = "KIND", value_parser = ["bios", "uefi", "uefi-secure"])]
     firmware: Option<String>,
     /// Whether the VM has a TPM 2.0. Takes effect at the next start.
@@ -52,7 +52,7 @@ pub struct SpecFlags {
     /// the next start.
     #[arg(long, value_name = "BUS", value_parser = ["virtio", "sata"])]
     disk_bus: Option<String>,
-    /// A file with the cloud-init network configuration. Default: DHCP on each card.
+    /// A file with the cloud-init network configuration. Default: DHCP on each NIC.
     #[arg(long, value_name = "FILE")]
     network_config: Option<std::path::PathBuf>,
     /// A file with cloud-init user data, plain or packed with gzip. Its first line names the format, such as
@@ -103,7 +103,7 @@ pub struct SpecFlags {
     rent: RentFlags,
 }
 
-/// What may be rented for a VM.
+/// Constraints on the machine that is rented for a VM.
 #[derive(Clone, Debug, Default, Args)]
 struct RentFlags {
     /// Rent a machine if the cluster's own hosts are full, for at most this price: `0.10/h` or `72/month`; `none` for own
@@ -125,7 +125,7 @@ struct RentFlags {
     /// Whether the machine may share its CPUs with other customers: cheaper, and slow under steady load.
     #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
     shared_cpus: Option<bool>,
-    /// Whether to rent a spot machine: cheaper, but the provider can take it back at any time, and its disks are lost then.
+    /// Whether to rent a spot machine: cheaper, but the provider can preempt it at any time, which loses its disks.
     #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
     spot: Option<bool>,
 }

@@ -20,7 +20,7 @@ pub struct Alerts {
     verb: Option<AlertVerb>,
 }
 
-/// What may be done with alerts.
+/// Subcommands for alerts.
 #[derive(Clone, Debug, Subcommand)]
 pub enum AlertVerb {
     /// List alerts: firing, pending, and resolved within the last hour.
@@ -41,7 +41,7 @@ pub enum AlertVerb {
     },
 }
 
-/// What may be done with rules of alerts.
+/// Subcommands for alert rules.
 #[derive(Clone, Debug, Subcommand)]
 pub enum RuleVerb {
     /// Create or replace a rule. Options that are not given get their defaults.
@@ -66,7 +66,7 @@ pub enum RuleVerb {
     },
 }
 
-/// What may be done with silences.
+/// Subcommands for silences.
 #[derive(Clone, Debug, Subcommand)]
 pub enum SilenceVerb {
     /// Mute the notifications of certain alerts for a while.

@@ -23,7 +23,7 @@ use crate::{
     report::{failure, reason_in_brackets},
 };
 
-/// Make VMs as a file describes them.
+/// The options of `apply` and `plan`.
 #[derive(Clone, Debug, Args)]
 #[command(
     after_help = "A manifest is a YAML or JSON file with one or more documents:\n  kind: vm\n  name: web\n  spec:\n    image: tiny\n    vcpus: 2\n    memory: 1G\n    labels: {tier: gold}\nFields that it does not set keep their values; null or an empty value removes the old one.\nA VM without `project:` is in the project of --project.\n`novacron vm get web -o manifest` prints the manifest of a VM; docs/manifests.md lists all fields."
@@ -206,7 +206,7 @@ async fn ask(session: &Session, changes: &Changes, aim: DesiredVm) -> Result<v1:
     match changes.make(change).await? {
         Answer::Outcome(outcome) => Ok(outcome),
         answer @ (Answer::Lock(_) | Answer::Refusal(_)) => {
-            bail!("the node sent an unexpected answer: {answer:?}")
+            bail!("the node sent an unexpected response: {answer:?}")
         }
     }
 }

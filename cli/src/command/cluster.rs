@@ -17,7 +17,7 @@ use crate::{
     output::{Column, Format, at, column, number, plain, wide},
 };
 
-/// What may be done with the cluster.
+/// Subcommands for the cluster.
 #[derive(Clone, Debug, Subcommand)]
 pub enum Verb {
     /// Show the cluster and its nodes, and how many of them can fail.

@@ -12,7 +12,7 @@ use crate::{
     text::read_text,
 };
 
-/// What may be done with contexts.
+/// Subcommands for contexts.
 #[derive(Clone, Debug, Subcommand)]
 pub enum Verb {
     /// Save an access file as a context, and make it the current one.

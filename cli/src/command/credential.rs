@@ -15,7 +15,7 @@ use crate::{
     when,
 };
 
-/// What may be done with credentials.
+/// Subcommands for credentials.
 #[derive(Clone, Debug, Subcommand)]
 pub enum CredentialVerb {
     /// Create a credential, and print its secret. The secret is shown only once.
@@ -25,7 +25,7 @@ pub enum CredentialVerb {
     #[command(mut_arg(
         "project",
         Owner::help(
-            "The only project in which it holds the role: a service account. Default: the whole cluster or, for whoever has the credential of a project, that one"
+            "The only project in which it holds the role: a service account. Default: the whole cluster or, with a project's credential, that project"
         )
     ))]
     Create {

@@ -14,7 +14,7 @@ use crate::{
     when::{self, Since},
 };
 
-/// What may be done with events.
+/// Subcommands for events.
 #[derive(Clone, Debug, Subcommand)]
 pub enum Verb {
     /// Show the newest events.
@@ -25,7 +25,7 @@ pub enum Verb {
     List(List),
 }
 
-/// Which events.
+/// The options of `event list`.
 #[derive(Args, Clone, Debug)]
 pub struct List {
     /// Only events since a time, such as 24h, 2026-12-19 or "2026-12-19 14:00" (local time), or after a revision.
@@ -41,7 +41,7 @@ pub struct List {
     about: EventFilter,
 }
 
-/// What events are about, and who asked for it.
+/// Filters for events: by object, kind or author.
 #[derive(Args, Clone, Debug, Default)]
 struct EventFilter {
     /// Only events about one object, such as `vm=web` or `host=h1`.

@@ -22,7 +22,7 @@ use crate::{
     spec::read_labels,
 };
 
-/// What may be done with hosts.
+/// Subcommands for hosts.
 #[derive(Clone, Debug, Subcommand)]
 pub enum HostVerb {
     /// Show one host.

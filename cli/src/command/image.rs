@@ -26,7 +26,7 @@ use crate::{
     text::read_text,
 };
 
-/// What may be done with images.
+/// Subcommands for images.
 #[derive(Clone, Debug, Subcommand)]
 pub enum ImageVerb {
     /// Add an image to the cluster.
@@ -64,12 +64,12 @@ pub enum ImageVerb {
     },
 }
 
-/// What an image is made of.
+/// The options of `image create`.
 #[derive(Args, Clone, Debug)]
 #[command(mut_arg(
     "project",
     Owner::help(
-        "The only project that may use the image. Default: all projects or, with the credential of a project, that one"
+        "The only project that may use the image. Default: all projects or, with a project's credential, that project"
     )
 ))]
 pub struct Create {
@@ -103,7 +103,7 @@ pub struct Create {
     sums: Sums,
 }
 
-/// The sum that the disk or the kernel must have, as it is published: before it is unpacked.
+/// The expected checksum of the disk or kernel, before it is unpacked.
 #[derive(Args, Clone, Debug)]
 #[group(multiple = false)]
 struct Sums {

@@ -14,7 +14,7 @@ use crate::{
     text::read_text,
 };
 
-/// What may be done with issuers.
+/// Subcommands for issuers.
 #[derive(Clone, Debug, Subcommand)]
 pub enum Verb {
     /// Add an identity provider with which people can sign in.
@@ -26,10 +26,10 @@ pub enum Verb {
     Create {
         /// The name of the issuer, as people see it when they sign in.
         name: String,
-        /// Its issuer URL.
+        /// The issuer URL.
         #[arg(long)]
         url: String,
-        /// The client id that it has for the cluster.
+        /// The cluster's client id at the issuer.
         #[arg(long, value_name = "ID")]
         client_id: String,
         /// A file with the client secret, or `-` for standard input. Not needed for a public client.
@@ -55,7 +55,7 @@ pub enum Verb {
     Update {
         /// The name of the issuer.
         name: String,
-        /// The client id that it has for the cluster.
+        /// The cluster's client id at the issuer.
         #[arg(long, value_name = "ID")]
         client_id: Option<String>,
         /// A file with the new client secret, or `-` for standard input. An empty one removes the secret.
@@ -68,7 +68,7 @@ pub enum Verb {
         #[arg(long)]
         scopes: Option<String>,
     },
-    /// Delete an issuer and all its members, and sign out whoever has signed in with it.
+    /// Delete an issuer and all its members, and sign out its users.
     #[command(visible_alias = "rm")]
     Delete {
         /// The name of the issuer.
@@ -141,7 +141,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
             let path = NewAccess::prepare(file)?.write(&access)?;
             let path = path.display();
             let text = format!(
-                "{path} has no secret. Whoever gets it runs `novacron context add NAME {path}`, then `novacron login`"
+                "{path} has no secret. Its users run `novacron context add NAME {path}`, then `novacron login`"
             );
             session.tell(&text, serde_json::json!({ "file": path.to_string() }))
         }

@@ -17,14 +17,14 @@ use crate::{
     output::{Column, at, column, number, wide},
 };
 
-/// How a lock is asked for.
+/// The options of `lock acquire` and `lock run`.
 #[derive(Clone, Debug, Args)]
 pub struct LockRequest {
     /// The name of the lock. It is created when it is first acquired.
     name: String,
     #[command(flatten)]
     project: Project,
-    /// Who holds the lock. Default: this machine's name and the process id.
+    /// The owner of the lock. Default: this machine's name and the process id.
     #[arg(long, default_value = "")]
     owner: String,
     /// How long the lock is held unless it is renewed, in seconds.
@@ -36,7 +36,7 @@ pub struct LockRequest {
     wait: u64,
 }
 
-/// Which lock, and the fencing token that it is held with.
+/// A held lock and its fencing token.
 #[derive(Clone, Debug, Args)]
 pub struct Held {
     /// The name of the lock.
@@ -47,7 +47,7 @@ pub struct Held {
     project: Project,
 }
 
-/// What may be done with locks.
+/// Subcommands for locks.
 #[derive(Clone, Debug, Subcommand)]
 pub enum Verb {
     /// Acquire a lock, and print its fencing token.

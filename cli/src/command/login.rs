@@ -18,7 +18,7 @@ use crate::{Session, output::plain};
 pub struct Login {
     /// The issuer to sign in with. Needed only if there are several.
     issuer: Option<String>,
-    /// The only project to get a role in. Default: the whole cluster or, for whoever has no role in it, their project.
+    /// The only project to get a role in. Default: the whole cluster or, if you have no role in it, your project.
     #[arg(short, long, value_name = "NAME", default_value = "", hide_default_value = true)]
     project: String,
 }
@@ -125,7 +125,7 @@ async fn confirmed(
     if let Some(error) = lost {
         return Err(error.into());
     }
-    bail!("nobody has entered the code in time; run `novacron login` again")
+    bail!("the code was not entered in time; run `novacron login` again")
 }
 
 pub(crate) async fn logout(session: &Session) -> Result<()> {

@@ -10,12 +10,12 @@ use crate::{
     output::{Column, at, column},
 };
 
-/// What may be done with members.
+/// Subcommands for members.
 #[derive(Clone, Debug, Subcommand)]
 pub enum Verb {
     /// Give a person or a group a role, in the whole cluster or in one project.
     ///
-    /// If they have another role there, it is replaced, and whoever is signed in with it has to sign in again.
+    /// If they have another role there, it is replaced, and users who have it must sign in again.
     #[command(
         after_help = "Examples:\n  novacron member add --issuer corp --group web-team --role operator --project red\n  novacron member add --issuer corp --user 248289761001 --role admin"
     )]
@@ -29,7 +29,7 @@ pub enum Verb {
     /// List people and groups with a role.
     #[command(visible_alias = "ls")]
     List,
-    /// Take the role from a person or a group, and sign out whoever has signed in with it.
+    /// Remove the role of a user or a group, and sign out the users who have it.
     #[command(visible_alias = "rm")]
     Remove {
         #[command(flatten)]
@@ -42,7 +42,7 @@ pub enum Verb {
 #[command(mut_arg(
     "project",
     Owner::help(
-        "The only project in which they have the role. Default: the whole cluster or, for whoever has the credential of a project, that one"
+        "The only project in which they have the role. Default: the whole cluster or, with a project's credential, that project"
     )
 ))]
 pub struct Who {

@@ -10,7 +10,7 @@ use crate::{
     spec::read_labels,
 };
 
-/// What may be done with migration policies.
+/// Subcommands for migration policies.
 #[derive(Clone, Debug, Subcommand)]
 pub enum Verb {
     /// Create or replace a policy. Options that are not given get their defaults.
@@ -38,7 +38,7 @@ pub enum Verb {
     },
 }
 
-/// To which VMs a policy applies, and what it says.
+/// A policy's selector and limits.
 #[derive(Args, Clone, Debug)]
 pub struct Policy {
     /// The name of the policy.

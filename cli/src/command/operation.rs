@@ -9,7 +9,7 @@ use crate::{
     output::{Column, at, column, number, wide},
 };
 
-/// What may be done with operations.
+/// Subcommands for operations.
 #[derive(Clone, Debug, Subcommand)]
 pub enum Verb {
     /// Show one operation.

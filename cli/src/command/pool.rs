@@ -10,7 +10,7 @@ use crate::{
     output::{Column, at, column, list, mib, wide},
 };
 
-/// What may be done with pools.
+/// Subcommands for pools.
 #[derive(Clone, Debug, Subcommand)]
 pub enum Verb {
     /// Show one pool.
@@ -19,7 +19,7 @@ pub enum Verb {
         /// The name or id of the pool.
         name: String,
     },
-    /// List pools, with their free space and what is booked in them.
+    /// List pools, with their free and allocated space.
     #[command(visible_alias = "ls")]
     List {
         /// A filter, such as `name:fast`.

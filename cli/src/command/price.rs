@@ -12,7 +12,7 @@ use crate::{
     when,
 };
 
-/// What may be done with the prices of providers.
+/// Subcommands for the prices of providers.
 #[derive(Clone, Debug, Subcommand)]
 pub enum Verb {
     /// Correct all list prices of a provider by a percentage, such as a discount.
@@ -24,7 +24,7 @@ pub enum Verb {
     Adjust {
         /// The name or id of the provider.
         provider: String,
-        /// What to add to the list prices, in percent: negative for a discount, 0 to restore the list prices.
+        /// The change to the list prices, in percent: negative for a discount, 0 to restore the list prices.
         #[arg(long, value_name = "N", allow_negative_numbers = true)]
         percent: i32,
     },
@@ -53,7 +53,7 @@ pub enum Verb {
         /// Its code, such as EUR.
         #[arg(requires = "dollar")]
         code: Option<String>,
-        /// What one US dollar costs in this currency.
+        /// The price of one US dollar in this currency.
         #[arg(long, value_name = "AMOUNT", value_parser = parse_rate, requires = "code")]
         dollar: Option<u64>,
     },

@@ -35,7 +35,7 @@ impl Owner {
     }
 }
 
-/// What may be done with projects.
+/// Subcommands for projects.
 #[derive(Clone, Debug, Subcommand)]
 pub enum Verb {
     /// Create a project.
@@ -54,7 +54,7 @@ pub enum Verb {
     List,
     /// Change what a project may use. Options that are not given keep their values.
     ///
-    /// A quota below what the project uses already ends nothing: it only keeps the project from growing.
+    /// A quota below the current usage stops nothing: it only keeps the project from growing.
     #[command(
         after_help = "Examples:\n  novacron project update red --vms 20 --memory 128G --bridge br0\n  novacron project update red --vms unlimited --bridge none"
     )]
@@ -72,7 +72,7 @@ pub enum Verb {
     },
 }
 
-/// What a project may use. `unlimited` takes a limit away.
+/// A project's quotas and permissions. `unlimited` removes a limit.
 #[derive(Args, Clone, Debug, Default)]
 pub struct Change {
     /// The most VMs, running or not; `unlimited` for no limit, here and below.
@@ -103,7 +103,7 @@ pub struct Change {
     /// `aws=0.10/h,1.00/h`; repeat for more. `none` for no provider.
     #[arg(long = "rent", value_name = "PROVIDER=VM,ALL", value_parser = rent_offer)]
     rents: Vec<Rent>,
-    /// Whether to cut its VMs on `nat` off from those of other projects on the same host. New projects are.
+    /// Whether to isolate its VMs on `nat` from those of other projects on the same host. New projects are isolated.
     #[arg(long, value_name = "BOOL")]
     isolated: Option<bool>,
 }

@@ -15,7 +15,7 @@ use crate::{
     when,
 };
 
-/// What may be done with providers.
+/// Subcommands for providers.
 #[derive(Clone, Debug, Subcommand)]
 pub enum Verb {
     /// Add an account. Its credentials are tried first, and its zones become hosts.
@@ -34,7 +34,7 @@ pub enum Verb {
     List,
     /// Change the limits of a provider, or its credentials.
     ///
-    /// A limit below what is rented already ends nothing: it only keeps more from being rented. Without options, the
+    /// A limit below the current usage stops nothing: it only keeps more from being rented. Without options, the
     /// command accepts prices that have changed so much that the cluster still uses the old ones.
     Update(Change),
     /// Set what an image is called in a region, so that VMs can be rented there from it.
@@ -127,7 +127,7 @@ pub struct New {
     price_max: u64,
 }
 
-/// What opens an account.
+/// The credentials of a cloud account.
 #[derive(Args, Clone, Debug)]
 pub struct Key {
     /// The file with the credentials, as the vendor provides it: AWS' credentials file, clouds.yaml, openrc, or an
@@ -139,7 +139,7 @@ pub struct Key {
     profile: String,
 }
 
-/// What is to be different.
+/// The options of `provider update`.
 #[derive(Args, Clone, Debug)]
 pub struct Change {
     /// The name or id of the provider.

@@ -12,7 +12,7 @@ use crate::{
     text::read_text,
 };
 
-/// What may be done with the key that encrypts secrets.
+/// Subcommands for the key that encrypts secrets.
 #[derive(Clone, Debug, Subcommand)]
 pub enum Verb {
     /// Create the key that encrypts secrets, and print its recovery key. Needed once, before the first secret.
@@ -21,9 +21,9 @@ pub enum Verb {
     Init,
     /// Show whether secrets can be used, and the version of their key.
     Status,
-    /// Replace the key, encrypt all secrets anew, and print the new recovery key.
+    /// Replace the key, re-encrypt all secrets, and print the new recovery key.
     ///
-    /// Also if you have lost the recovery key. Backups from before still need the old one.
+    /// This also works if you have lost the recovery key. Older backups still need the old one.
     Rotate {
         /// Give up all secrets, if the cluster was restored from a backup and the recovery key is lost. Enter them again
         /// afterwards.

@@ -9,7 +9,7 @@ use crate::{
     output::{Column, at, column, number, wide},
 };
 
-/// What may be done with settings.
+/// Subcommands for settings.
 #[derive(Clone, Debug, Subcommand)]
 pub enum SettingVerb {
     /// List settings. `-o wide` explains each.

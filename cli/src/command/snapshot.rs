@@ -13,7 +13,7 @@ use crate::{
     output::{Column, at, column, wide},
 };
 
-/// Which snapshot.
+/// A snapshot, by VM and name.
 #[derive(Args, Clone, Debug)]
 pub struct Which {
     /// The name or id of the VM.
@@ -35,10 +35,10 @@ impl Which {
     }
 }
 
-/// What may be done with snapshots.
+/// Subcommands for snapshots.
 #[derive(Clone, Debug, Subcommand)]
 pub enum Verb {
-    /// Take a snapshot of all disks of a VM, while its guest runs too.
+    /// Take a snapshot of all disks of a VM, even while its guest runs.
     ///
     /// If the guest has a guest agent, its file systems are frozen for that moment. Otherwise the snapshot is as after a
     /// power failure.
@@ -164,6 +164,6 @@ pub(crate) async fn roll_back(session: &Session, which: Which) -> Result<()> {
         eprintln!("warning: volume {} is not rolled back: {}", volume.name, volume.message);
     }
     session.settle(&done, Some(outcome)).await?;
-    eprintln!("what the disks had before is kept for a day: `{list}` shows it as replaced-N");
+    eprintln!("the disks' previous contents are kept for a day: `{list}` shows them as replaced-N");
     Ok(())
 }

@@ -11,7 +11,7 @@ use crate::{
     when,
 };
 
-/// What may be done with join tokens.
+/// Subcommands for join tokens.
 #[derive(Clone, Debug, Subcommand)]
 pub enum TokenVerb {
     /// Create a join token, and print the command to run on the new node. The token is shown only once.

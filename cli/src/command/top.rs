@@ -19,13 +19,13 @@ use super::{cluster, host, operation, vm};
 use crate::{Session, all_pages, call};
 use screen::{Screen, View};
 
-/// See the module.
+/// The options of `novacron top`.
 #[derive(Args, Clone, Debug)]
 pub struct Top {
     /// The time between updates, in seconds.
     #[arg(long, value_name = "SECONDS", default_value_t = 2, value_parser = clap::value_parser!(u64).range(1..=3600))]
     interval: u64,
-    /// What to show first.
+    /// The view to start with.
     #[arg(long, value_enum, default_value_t = View::Vms)]
     view: View,
     /// Show only rows that contain this text.

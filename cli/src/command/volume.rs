@@ -12,7 +12,7 @@ use crate::{
     spec::parse_mib,
 };
 
-/// What a new volume is to be like.
+/// The options of `volume create`.
 #[derive(Args, Clone, Debug)]
 pub struct New {
     /// The name of the volume.
@@ -22,7 +22,7 @@ pub struct New {
     /// The size: MiB, or with a unit as in 20G.
     #[arg(long, value_name = "MIB", value_parser = parse_mib)]
     size: u32,
-    /// The pool, a storage that several hosts share. Without one, the volume stays on the host of the first VM that has it.
+    /// The shared storage pool. Without one, the volume stays on the host of the first VM that has it.
     #[arg(long, value_name = "NAME", default_value = "")]
     pool: String,
     /// Delete the volume with the VM that has it. Otherwise it is kept.
@@ -50,7 +50,7 @@ impl Destination {
     }
 }
 
-/// What may be done with volumes.
+/// Subcommands for volumes.
 #[derive(Clone, Debug, Subcommand)]
 pub enum Verb {
     /// Create an empty volume.
@@ -78,7 +78,7 @@ pub enum Verb {
         #[arg(short = 'l', long, value_name = "FILTER", default_value = "")]
         selector: String,
     },
-    /// Grow a volume, while a guest uses it too.
+    /// Grow a volume, even while a guest uses it.
     ///
     /// The guest sees the new size at once; grow its partition and file system afterwards.
     #[command(after_help = "Example:\n  novacron volume resize data 40G")]
@@ -91,7 +91,7 @@ pub enum Verb {
         #[command(flatten)]
         project: Project,
     },
-    /// Move a volume to another pool, while a guest uses it too.
+    /// Move a volume to another pool, even while a guest uses it.
     ///
     /// If you cancel the operation, the volume stays where it was.
     #[command(after_help = "Example:\n  novacron volume move data --to fast")]

@@ -217,7 +217,7 @@ impl Kind {
 
     fn remedy(&self) -> String {
         match self {
-            Kind::Text => "use one text, in quotes if need be".to_owned(),
+            Kind::Text => "use one text, quoted if necessary".to_owned(),
             Kind::Number => "use a whole number".to_owned(),
             Kind::Size => "use a number of MiB, or one with M, G or T".to_owned(),
             Kind::Price | Kind::Micros => "use an amount per hour or month".to_owned(),
@@ -338,7 +338,7 @@ mod tests {
             assert!(fields.iter().any(|field| field.is_called(name)), "{name} cannot be in a file");
         }
         for field in fields {
-            assert_eq!(unknown(field.name), "", "the API does not know it");
+            assert_eq!(unknown(field.name), "", "the API has no such field");
         }
     }
 

@@ -196,7 +196,7 @@ impl<'a> Reader<'a> {
         const NODES_MAX: usize = 4_000_000;
         self.nodes += nodes;
         if self.nodes > NODES_MAX {
-            return mistake(line, "the file has too many values; divide it");
+            return mistake(line, "the file has too many values; split it");
         }
         Ok(())
     }

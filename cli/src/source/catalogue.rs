@@ -43,7 +43,7 @@ pub(crate) struct Published {
     user: String,
 }
 
-/// Servers that are asked instead of the distributions' own.
+/// Mirrors to use instead of the distributions' servers.
 #[derive(Args, Clone, Debug, Default)]
 pub struct Mirrors {
     /// Download well-known images from this mirror. It has the same folders as the distribution's server; `image

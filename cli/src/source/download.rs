@@ -22,7 +22,7 @@ pub(crate) async fn to_file(url: &str) -> Result<NamedTempFile> {
     let mut file = NamedTempFile::new().context("cannot create a temporary file")?;
     let transfer = Transfer::start(&format!("downloading {url}"), answer.content_length());
     while let Some(piece) =
-        answer.chunk().await.with_context(|| format!("the download of {url} broke off"))?
+        answer.chunk().await.with_context(|| format!("the download of {url} was interrupted"))?
     {
         file.write_all(&piece).context("cannot write the temporary file; is TMPDIR full?")?;
         transfer.advance(piece.len() as u64);
@@ -56,7 +56,7 @@ fn unforged(attempt: Attempt<'_>) -> Action {
 pub(crate) async fn text(url: &str) -> Result<String> {
     let (mut answer, mut text) = (get(url, Policy::custom(unforged)).await?, Vec::new());
     while let Some(piece) =
-        answer.chunk().await.with_context(|| format!("the download of {url} broke off"))?
+        answer.chunk().await.with_context(|| format!("the download of {url} was interrupted"))?
     {
         text.extend_from_slice(&piece);
         if text.len() > TEXT_BYTES_MAX {
@@ -79,7 +79,7 @@ async fn get(url: &str, redirects: Policy) -> Result<reqwest::Response> {
         .build()?;
     let answer = client.get(url).send().await.with_context(|| format!("cannot download {url}"))?;
     if !answer.status().is_success() {
-        bail!("cannot download {url}: the server answers {}", answer.status());
+        bail!("cannot download {url}: the server returned {}", answer.status());
     }
     Ok(answer)
 }

@@ -76,7 +76,7 @@ fn beginning(text: &str) -> Option<String> {
     let first = text.lines().find(|line| !line.trim().is_empty()).unwrap_or_default();
     let first: String = first.chars().take(40).collect();
     let remedy = if text.lines().any(|line| line.starts_with("#cloud-config")) {
-        "remove what stands before the line `#cloud-config`"
+        "remove everything before the line `#cloud-config`"
     } else {
         "put `#cloud-config` on the first line, or `#!/bin/sh` if it is a script"
     };
@@ -112,8 +112,8 @@ mod tests {
             (b"\x1f\x8b\x08", "pack it again"),
             (b"packages: [nginx]\n", "put `#cloud-config` on the first line"),
             (b"# cloud-config\npackages: [nginx]\n", "put `#cloud-config` on the first line"),
-            (b"---\n#cloud-config\na: 1\n", "begins with \"---\"; remove what stands before"),
-            (b"\n#cloud-config\na: 1\n", "remove what stands before"),
+            (b"---\n#cloud-config\na: 1\n", "begins with \"---\"; remove everything before"),
+            (b"\n#cloud-config\na: 1\n", "remove everything before"),
             (b"\x00\xff", "neither text nor"),
             (b"#cloud-config\na: 1\nb: [1\nc: 2\n", "line "),
             (b"#cloud-config\na: 1\n---\nb: 1\n", "line 3: a second document"),

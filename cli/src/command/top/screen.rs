@@ -16,7 +16,7 @@ use serde_json::Value;
 use super::{Seen, cluster, host, operation, vm};
 use crate::output::Column;
 
-/// What is listed.
+/// The table that the screen shows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum View {
     /// VMs.

@@ -12,7 +12,7 @@ use crate::{
     price,
 };
 
-/// Which domain, and what it is to be called.
+/// The options of `vm adopt`.
 #[derive(Clone, Debug, Args)]
 pub struct Adopt {
     /// The name or id of the host, or of the provider's zone.
@@ -63,7 +63,7 @@ pub(super) async fn run(session: &Session, adopt: Adopt) -> Result<()> {
     }
     if !found.lost.is_empty() && !yes {
         return refuse(format!(
-            "the VM would not have all that {} has; add --yes to adopt it all the same",
+            "{} would lose devices or settings; add --yes to adopt it anyway",
             found.name
         ));
     }

@@ -154,7 +154,7 @@ fn read(path: &Path) -> Result<(Machine, bool)> {
         Some(text) if text.trim_start().starts_with('<') => ovf::read(&text),
         Some(text) => proxmox::read(&text, &id),
         None => {
-            Err("is no configuration of a VM; give that first, and the disk after it".to_owned())
+            Err("is not a VM configuration; give that first, and the disk after it".to_owned())
         }
     };
     let machine = machine.map_err(|why| Exit::Usage(format!("{name} {why}")))?;

@@ -29,7 +29,7 @@ const NONE: &str = "none";
 /// The port of VNC display 0. Some viewers take a display number instead of a port.
 const FIRST_PORT: i32 = 5_900;
 
-/// Whose screen, and how it is shown.
+/// The options of `vm screen`.
 #[derive(Clone, Debug, Args)]
 pub struct Screen {
     /// The name or id of the VM.
@@ -137,7 +137,7 @@ async fn serve(
         };
         tokio::select! {
             accepted = listener.accept() => {
-                let (tcp, _) = accepted.context("nobody can connect any more")?;
+                let (tcp, _) = accepted.context("cannot accept connections")?;
                 has_come = true;
                 let line = match first.take() {
                     Some(line) => Ok(line),

@@ -9,7 +9,7 @@ use client::v1;
 use super::Project;
 use crate::{Session, command::vm};
 
-/// Whom to reach, and as whom.
+/// The options of `vm ssh`.
 #[derive(Clone, Debug, Args)]
 pub struct Ssh {
     /// The name or id of the VM.

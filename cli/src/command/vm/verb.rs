@@ -11,7 +11,7 @@ use crate::{
     spec::SpecFlags,
 };
 
-/// Which project.
+/// The `--project` option.
 #[derive(Clone, Debug, Args)]
 pub struct Project {
     /// The project. Default: the one that the access file is for, or `default`.
@@ -26,7 +26,7 @@ impl Project {
     }
 }
 
-/// Which VMs: by name, or by a filter.
+/// A selection of VMs, by name or by filter.
 #[derive(Clone, Debug, Args)]
 pub struct Selection {
     /// Names or ids of VMs.
@@ -60,7 +60,7 @@ pub struct MigrateFlags {
     pub(super) priority: u32,
 }
 
-/// What may be done with VMs.
+/// Subcommands for VMs.
 #[derive(Clone, Debug, Subcommand)]
 pub enum Verb {
     /// Create a VM and start it.
@@ -74,7 +74,7 @@ pub enum Verb {
         project: Project,
         #[command(flatten)]
         spec: Box<SpecFlags>,
-        /// Start with the disks of a snapshot instead of an image. What you do not set is as in the snapshot, except
+        /// Start with the disks of a snapshot instead of an image. Unset options come from the snapshot, except
         /// for fixed addresses: without --network-config, the clone of such a VM uses DHCP.
         #[arg(long, value_name = "VM/SNAPSHOT", value_parser = snapshot_of, conflicts_with = "image")]
         from: Option<(String, String)>,
@@ -87,7 +87,7 @@ pub enum Verb {
     },
     /// Import a VM from Proxmox VE, VMware or VirtualBox, from its configuration and its boot disk.
     ///
-    /// Shut the VM down there first. What the cluster cannot take over is shown first. Options for the new VM, such as
+    /// Shut the VM down there first. Unsupported settings are listed first. Options for the new VM, such as
     /// --nic, override what the configuration says.
     #[command(
         after_help = "Examples:\n  novacron vm import web.ova --dry-run\n  novacron vm import 100.conf vm-100-disk-0.qcow2 --nic bridge:br0"
@@ -95,7 +95,7 @@ pub enum Verb {
     Import(Import),
     /// Adopt a VM that is on a libvirt host already, or at a provider. It keeps running, and nothing is copied.
     ///
-    /// What the VM will not have in the cluster is shown first, and then needs --yes.
+    /// If the VM would lose devices or settings, they are listed first, and --yes is required.
     #[command(
         after_help = "Examples:\n  novacron host foreign h1\n  novacron vm adopt h1 web --dry-run\n  novacron vm adopt h1 web\n  novacron vm adopt pve-pve1 web           # a VM in Proxmox VE"
     )]
@@ -207,7 +207,7 @@ pub enum Verb {
         #[command(flatten)]
         window: metrics::Window,
     },
-    /// Change a VM. What you do not set keeps its value.
+    /// Change a VM. Options that are not given keep their values.
     Update {
         /// The name or id of the VM.
         name: String,
@@ -251,7 +251,7 @@ pub enum Verb {
         #[command(flatten)]
         flags: MigrateFlags,
     },
-    /// Move the disks of a VM to another pool, while its guest runs too.
+    /// Move the disks of a VM to another pool, even while its guest runs.
     ///
     /// All disks that the VM was created with are moved. If you cancel the operation, they stay where they were. Volumes are
     /// moved with `novacron volume move`.
@@ -267,7 +267,7 @@ pub enum Verb {
         #[command(flatten)]
         project: Project,
     },
-    /// Attach a volume to a VM, while its guest runs too.
+    /// Attach a volume to a VM, even while its guest runs.
     #[command(
         after_help = "Examples:\n  novacron volume create data --size 20G\n  novacron vm attach web data"
     )]
@@ -292,13 +292,13 @@ pub enum Verb {
     },
     /// Return all disks of a VM to a snapshot.
     ///
-    /// A running guest is powered off and started again. What the disks had before is kept as a snapshot for a day.
+    /// A running guest is powered off and started again. The disks' previous contents are kept as a snapshot for a day.
     #[command(after_help = "Example:\n  novacron vm rollback web before-upgrade")]
     Rollback(snapshot::Which),
     /// Delete VMs and their disks. Volumes are kept, unless they were created with `--delete-with-vm`.
     ///
-    /// On a terminal it lists the snapshots and volumes that are deleted too, and asks. Of adopted VMs, the files are deleted
-    /// that they were adopted with.
+    /// On a terminal it lists the snapshots and volumes that are deleted too, and asks. The original files of adopted VMs
+    /// are deleted too.
     #[command(
         visible_alias = "rm",
         after_help = "Example:\n  novacron vm delete -l labels.tier=test --dry-run"

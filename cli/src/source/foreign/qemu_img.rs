@@ -90,7 +90,7 @@ pub(super) fn convert(
         }
         let bytes = to.path().metadata()?.len();
         if bytes > BYTES_MAX {
-            bail!("{name} has more than 1 TiB of data; larger images are not taken");
+            bail!("{name} has more than 1 TiB of data; larger images are not supported");
         }
         transfer.advance(bytes.saturating_sub(told));
         told = told.max(bytes);

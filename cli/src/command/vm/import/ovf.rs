@@ -82,7 +82,7 @@ fn take(machine: &mut Machine, root: Node<'_, '_>, item: Node<'_, '_>) -> Result
     let number = || {
         quantity
             .parse::<u64>()
-            .map_err(|_| format!("has {key} with the quantity {quantity:?}, which is no number"))
+            .map_err(|_| format!("has {key} with the quantity {quantity:?}, which is not a number"))
     };
     let is_tpm = format!("{key} {}", text(item, "ResourceSubType")).to_lowercase().contains("tpm");
     match text(item, "ResourceType") {
@@ -94,7 +94,7 @@ fn take(machine: &mut Machine, root: Node<'_, '_>, item: Node<'_, '_>) -> Result
         "4" => {
             let unit = text(item, "AllocationUnits");
             let mib = mib(number()?, unit)
-                .ok_or_else(|| format!("has memory in {unit:?}, which is no known unit"))?;
+                .ok_or_else(|| format!("has memory in {unit:?}, which is not a known unit"))?;
             machine.spec.memory_mib = mib;
             machine.takes(&key, &format!("{quantity} {unit}"), format!("memory {mib} MiB"));
         }
@@ -102,11 +102,11 @@ fn take(machine: &mut Machine, root: Node<'_, '_>, item: Node<'_, '_>) -> Result
             let network = text(item, "Connection");
             machine.add_card("nat".to_owned());
             match network.eq_ignore_ascii_case("nat") {
-                true => machine.takes(&key, network, "a card on nat, with a new MAC address"),
+                true => machine.takes(&key, network, "a NIC on nat, with a new MAC address"),
                 false => machine.lacks(
                     &key,
                     network,
-                    "the card is on nat; use --nic bridge:NAME for another network",
+                    "the NIC is on nat; use --nic bridge:NAME for another network",
                 ),
             }
         }
@@ -116,7 +116,7 @@ fn take(machine: &mut Machine, root: Node<'_, '_>, item: Node<'_, '_>) -> Result
         "15" | "16" if text(item, "HostResource").is_empty() => {
             machine.takes(&key, "", "nothing to do")
         }
-        _ => machine.lacks(&key, "", "there is nothing like it"),
+        _ => machine.lacks(&key, "", "NovaCron has no equivalent"),
     }
     Ok(())
 }

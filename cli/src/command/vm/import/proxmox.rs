@@ -144,7 +144,7 @@ pub(super) fn read(text: &str, id: &str) -> Result<Machine, String> {
     };
     if !config.settings.iter().any(|(key, _)| is_known(key)) {
         return Err(
-            "is no configuration of a VM; give ID.conf of Proxmox VE, an .ovf or an .ova file"
+            "is not a VM configuration; give ID.conf of Proxmox VE, an .ovf or an .ova file"
                 .to_owned(),
         );
     }
@@ -230,7 +230,7 @@ fn take(machine: &mut Machine, config: &Config<'_>, key: &str, value: &str) {
         name => {
             let remedy = REMEDIES.iter().find(|(key, _)| *key == name).map(|(_, remedy)| *remedy);
             let value = if name == SECRET { "…" } else { value };
-            machine.lacks(key, value, remedy.unwrap_or("there is nothing like it"));
+            machine.lacks(key, value, remedy.unwrap_or("NovaCron has no equivalent"));
         }
     }
 }
@@ -255,18 +255,18 @@ fn take_card(machine: &mut Machine, key: &str, value: &str) {
     let is_off = property(value, "link_down") == Some("1");
     match (bridge, property(value, "tag")) {
         _ if is_off => {
-            return machine.lacks(key, value, "the card was disconnected; use --nic to have one");
+            return machine.lacks(key, value, "the NIC was disconnected; use --nic to have one");
         }
         (Some(bridge), None) if Name::new(bridge).is_ok() => {
             machine.add_card(format!("bridge:{bridge}"));
             let becomes = format!(
-                "a card on bridge:{bridge}, which hosts need under this name. It gets a new MAC address"
+                "a NIC on bridge:{bridge}, which hosts need under this name. It gets a new MAC address"
             );
             machine.takes(key, value, becomes);
         }
         (None, _) => {
             machine.add_card("nat".to_owned());
-            machine.takes(key, value, "a card on nat, with a new MAC address");
+            machine.takes(key, value, "a NIC on nat, with a new MAC address");
         }
         // On the untagged bridge, the NIC would be in a different network than before.
         (Some(bridge), tag) => {
@@ -276,14 +276,14 @@ fn take_card(machine: &mut Machine, key: &str, value: &str) {
             machine.lacks(
                 key,
                 value,
-                format!("the card is on nat instead of {network}; use --nic bridge:NAME"),
+                format!("the NIC is on nat instead of {network}; use --nic bridge:NAME"),
             );
         }
     }
     for (name, what) in [("firewall", "firewall"), ("rate", "rate limit"), ("trunks", "VLAN trunk")]
     {
         if let Some(set) = property(value, name).filter(|set| *set != "0") {
-            machine.lacks(&format!("{key} {name}"), set, format!("cards have no {what}"));
+            machine.lacks(&format!("{key} {name}"), set, format!("NICs have no {what}"));
         }
     }
 }

@@ -132,8 +132,8 @@ fn invalid_files_are_refused() {
             "has Hard disk 1 without a file",
         ),
         (&VMWARE.replace("disk/vmdisk1", "disk/other"), "has Hard disk 1 without a disk"),
-        (&VMWARE.replace("byte * 2^20", "pages"), "which is no known unit"),
-        (&VMWARE.replace(">4096<", ">much<"), "which is no number"),
+        (&VMWARE.replace("byte * 2^20", "pages"), "which is not a known unit"),
+        (&VMWARE.replace(">4096<", ">much<"), "which is not a number"),
         (&VMWARE.replace("medium large", "medium"), "does not say how many CPUs"),
     ];
     for (text, expected) in table {

@@ -155,8 +155,8 @@ fn a_description_is_decoded_and_a_disk_has_the_names_of_its_files() {
 #[test]
 fn invalid_files_are_refused() {
     let table = [
-        ("", "is no configuration"),
-        ("kind: vm\nname: web\n", "is no configuration"),
+        ("", "is not a VM configuration"),
+        ("kind: vm\nname: web\n", "is not a VM configuration"),
         (
             "virtualHW.version = \"19\"\nscsi0:0.fileName = \"web.vmdk\"",
             "(vmx); export the VM as .ova",
