@@ -59,13 +59,13 @@ impl Holdings {
             match host.driver.inventory().await {
                 Ok(inventory) => break inventory,
                 Err(error) if begun.elapsed() > PATIENCE => {
-                    return Err(error).with_context(|| format!("host {name} does not answer"));
+                    return Err(error).with_context(|| format!("host {name} does not respond"));
                 }
                 Err(_) => tokio::time::sleep(Duration::from_millis(200)).await,
             }
         };
         if inventory.ownership == Ownership::Nothing {
-            bail!("host {name} is simulated: what is on it ends with its node");
+            bail!("host {name} is simulated, so it has no disks that outlive its node");
         }
         let all = host.driver.observe_all().await?;
         Ok(Holdings {
@@ -86,7 +86,7 @@ impl Holdings {
         let runs =
             |seen: &&Observation| matches!(seen.observed, Observed::Running | Observed::Paused);
         let running = self.instances.iter().filter(runs).count();
-        format!("{} VMs, of which {running} run", self.instances.len())
+        format!("{} VMs ({running} running)", self.instances.len())
     }
 
     /// Assigns the disks to this host. If they belong to a host of this cluster, this host takes that host's id. For
@@ -98,7 +98,7 @@ impl Holdings {
         let name = &self.host.name;
         let (before, is_marked) = match (self.owned, id) {
             (Ownership::Marked(_), Some(_)) => {
-                bail!("the disks on host {name} say whose they are; leave --id out")
+                bail!("the disks on host {name} already name their owner; omit --id")
             }
             (Ownership::Marked(owner), None) if owner.cluster == self.ours.cluster => {
                 (Some(owner.host), true)
@@ -110,8 +110,8 @@ impl Holdings {
             }
             (_, None) if self.instances.is_empty() => (None, false),
             (_, None) => bail!(
-                "host {name} has {}, and nothing says whose they are. Of a host of this cluster, also one \
-                 that was called otherwise: --id ID, as `novacron host list -o wide` shows it. Of none: --id new",
+                "host {name} has {}, and their owner is not recorded. If they belong to a host of this cluster, \
+                 even a renamed one, give --id ID from `novacron host list -o wide`; if not, --id new",
                 self.count()
             ),
         };
@@ -128,9 +128,9 @@ impl Holdings {
             ));
         }
         Ok(match before {
-            Some(_) => format!("the disks on host {name} are its own, with {}", self.count()),
+            Some(_) => format!("host {name} owns its disks, with {}", self.count()),
             None => format!(
-                "the disks on host {name} are its own. There are {}; those that the cluster does not know are \
+                "host {name} now owns its disks. It has {}; those that the cluster does not know are \
                  left alone: novacron host orphans {name}",
                 self.count()
             ),
@@ -149,7 +149,7 @@ impl Holdings {
             }
             if self.configured.contains(&name) {
                 bail!(
-                    "the configuration has a host {name}, and that is the one; take it out first"
+                    "the disks belong to host {name}, which is still in the configuration; remove it there first"
                 );
             }
             std::fs::remove_file(&path)?;
@@ -165,7 +165,7 @@ impl Holdings {
         if let Some((vm, why)) = self.unseen.first_key_value() {
             let (name, count) = (&self.host.name, self.unseen.len());
             bail!(
-                "nothing was removed: the driver cannot look at {count} of the VMs on host {name}. VM {vm}: {why}"
+                "nothing was removed: the driver cannot observe {count} of the VMs on host {name}. VM {vm}: {why}"
             );
         }
         let driver = &self.host.driver;

@@ -123,9 +123,9 @@ async fn journal() -> String {
         }
         Ok(Ok(output)) => format!("# journalctl: {}\n", String::from_utf8_lossy(&output.stderr)),
         Ok(Err(error)) => {
-            format!("# journalctl: {error}; take the node's standard error along\n")
+            format!("# journalctl: {error}; attach the node's standard error instead\n")
         }
-        Err(_) => format!("# journalctl said nothing for {PATIENCE:?}\n"),
+        Err(_) => format!("# journalctl did not finish within {PATIENCE:?}\n"),
     }
 }
 

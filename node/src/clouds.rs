@@ -84,8 +84,8 @@ impl actors::Clouds for Clouds {
         host: &Host,
         left: LeaseRemaining,
     ) -> Result<Arc<dyn Driver>, String> {
-        let zone = host.zone().ok_or("it is no zone of a provider")?;
-        let provider = state.providers.get(&zone.provider).ok_or("its provider is gone")?;
+        let zone = host.zone().ok_or("the host is not a provider's zone")?;
+        let provider = state.providers.get(&zone.provider).ok_or("its provider was deleted")?;
         let kind = kind(provider)?;
         let region = self.region(state, provider, &zone.region)?;
         let driver = ZoneDriver::new(region, zone.zone.clone(), self.cluster, left);

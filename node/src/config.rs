@@ -1,4 +1,4 @@
-//! `cluster.toml`, the configuration of one node. What can change while the cluster runs is a setting of the cluster
+//! `cluster.toml`, the configuration of one node. Values that can change while the cluster runs are cluster settings
 //! instead.
 
 mod convert;
@@ -37,7 +37,7 @@ pub struct Config {
     /// Log format and level.
     #[serde(default)]
     pub log: LogSection,
-    /// Where traces are sent. Without this section there are none.
+    /// Where traces are sent. Without this section, tracing is off.
     #[serde(default)]
     pub traces: Option<TracesSection>,
     /// Limits of the API.
@@ -63,7 +63,7 @@ pub struct ClusterSection {
     pub timing: TimingPreset,
 }
 
-/// How fast nodes expect each other to answer.
+/// Raft's election and heartbeat timeouts.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum TimingPreset {
@@ -187,14 +187,14 @@ fn default_uri() -> String {
     "qemu:///system".to_owned()
 }
 
-/// How guests are accelerated.
+/// The virtualisation mode of guests.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum VirtType {
-    /// By the kernel.
+    /// Hardware acceleration with KVM.
     #[default]
     Kvm,
-    /// Not at all.
+    /// Emulation, without acceleration.
     Qemu,
 }
 
@@ -236,7 +236,7 @@ fn default_least() -> Severity {
     Severity::Info
 }
 
-/// What a receiver is.
+/// The type of a receiver.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum ReceiverKind {
@@ -246,7 +246,7 @@ pub enum ReceiverKind {
     Webhook,
 }
 
-/// What is logged.
+/// Log format and level.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct LogSection {
@@ -262,11 +262,11 @@ impl Default for LogSection {
     }
 }
 
-/// How log lines look.
+/// The format of log lines.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum LogFormat {
-    /// For people.
+    /// Plain text.
     #[default]
     Human,
     /// One JSON object per line.
@@ -283,8 +283,8 @@ pub struct TracesSection {
     /// `https`.
     #[serde(default)]
     pub authority: Option<PathBuf>,
-    /// Percentage of calls to trace, 0 to 100. Default: 5. A `traceparent` that the client sends decides for its
-    /// own call. What no client asked for, such as a failover, is always traced.
+    /// Percentage of calls to trace, 0 to 100. Default: 5. A `traceparent` that the client sends decides for its own
+    /// call. Work that no client requested, such as a failover, is always traced.
     #[serde(default = "default_sample_percent")]
     pub sample_percent: f64,
 }
@@ -311,7 +311,7 @@ impl Default for ApiSection {
     }
 }
 
-/// What is wrong with a file: every problem, each with its line.
+/// All problems of a configuration file, each with its line.
 #[derive(Debug, thiserror::Error)]
 #[error("{0}")]
 pub struct ConfigError(String);
@@ -325,7 +325,7 @@ impl Config {
         Config::read_with_text(path).map(|(config, _)| config)
     }
 
-    /// The text too. A file may be a pipe, which is read once.
+    /// Like [`Config::read`], but also returns the text. A file may be a pipe, which can be read only once.
     fn read_with_text(path: &Path) -> Result<(Config, String), ConfigError> {
         let failed =
             |what: &dyn std::fmt::Display| ConfigError(format!("{}: {what}", path.display()));
@@ -334,8 +334,8 @@ impl Config {
         Ok((config, text))
     }
 
-    /// The same for a node that is to be set up, or is looked over: it must be possible to reach it at its addresses,
-    /// and to listen where it is to. A node that runs is not stopped by that.
+    /// Like [`Config::read`], for `init`, `join` and `config check`. Also checks that the node's addresses are
+    /// reachable and that it can listen on them. The check does not disturb a running node.
     ///
     /// # Errors
     /// As [`Config::read`].

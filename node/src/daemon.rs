@@ -106,7 +106,7 @@ impl Daemon {
             .with_context(|| format!("cannot use {}", shared.display()))?;
         let images = Arc::new(images);
         let monitor = Monitor::open(&options.directory);
-        let monitor = monitor.context("cannot keep what VMs use in the data directory")?;
+        let monitor = monitor.context("cannot store usage samples in the data directory")?;
         let monitor = Arc::new(monitor);
         let listener = TcpListener::bind(options.api_listen)
             .await
@@ -238,7 +238,7 @@ fn allow_files() {
     let mut limit = getrlimit(Resource::Nofile);
     limit.current = limit.maximum;
     if let Err(error) = setrlimit(Resource::Nofile, limit) {
-        tracing::debug!(%error, "no more files may be open than before");
+        tracing::debug!(%error, "cannot raise the limit on open files");
     }
 }
 
@@ -246,7 +246,7 @@ fn allow_files() {
 /// Child processes inherit this; drivers enable them again, because guests benefit from them.
 fn take_small_pages() {
     if let Err(error) = rustix::thread::disable_transparent_huge_pages(true) {
-        tracing::debug!(%error, "memory may come in large pages");
+        tracing::debug!(%error, "cannot disable transparent huge pages");
     }
 }
 

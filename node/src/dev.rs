@@ -162,7 +162,7 @@ impl DevCluster {
         let mut views = first.store.views();
         let known = views.wait_for(|view| view.state.hosts.len() >= driven);
         tokio::time::timeout(PATIENCE, known).await.with_context(|| {
-            format!("not all hosts were heard of within {PATIENCE:?}; try fewer")
+            format!("not all hosts registered within {PATIENCE:?}; try fewer")
         })??;
         Ok(())
     }

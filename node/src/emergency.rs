@@ -28,7 +28,7 @@ struct Proof {
 pub(crate) fn reason(authority: &Authority, proof: &str) -> Result<String, &'static str> {
     let text = Sealer::new(authority).take_back(proof, PURPOSE);
     let proof = text.and_then(|text| serde_json::from_slice::<Proof>(&text).ok());
-    let proof = proof.ok_or("this is no proof that somebody is root on a node of this cluster")?;
+    let proof = proof.ok_or("the proof was not created by root on a node of this cluster")?;
     if wall_ms() < proof.until_ms { Ok(proof.reason) } else { Err("the proof has expired") }
 }
 
@@ -60,6 +60,6 @@ pub async fn access(config: &Config, reason: &str) -> Result<cli::Access> {
     let made = client.call(request, async |channel, request| {
         CredentialsClient::new(channel).create_emergency_credential(request).await
     });
-    let made = made.await.context("the cluster gives no emergency access")?;
+    let made = made.await.context("the cluster did not grant emergency access")?;
     Ok(cli::Access { bearer: made.bearer, ..access })
 }

@@ -173,8 +173,7 @@ fn parent_of(path: &Path) -> &Path {
     path.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."))
 }
 
-/// Makes a directory that only its owner reads, and those above it, so that a crash does not undo
-/// it.
+/// Creates a directory and its parents durably, with mode 0700.
 pub(crate) fn make_directory(path: &Path) -> Result<()> {
     if path.is_dir() {
         return Ok(());
@@ -186,7 +185,7 @@ pub(crate) fn make_directory(path: &Path) -> Result<()> {
         .mode(0o700)
         .create(path)
         .and_then(|()| std::fs::File::open(above)?.sync_all())
-        .with_context(|| format!("cannot make {}", path.display()))
+        .with_context(|| format!("cannot create {}", path.display()))
 }
 
 /// Writes a file with mode 0600, atomically and durably.

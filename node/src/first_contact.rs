@@ -25,7 +25,7 @@ pub enum PinError {
     Unreachable(String),
     /// The server's chain lacks the pinned authority.
     #[error(
-        "it belongs to another cluster than the token, or somebody is in between: its authority is \
+        "it belongs to another cluster than the token, or the connection is intercepted: its CA is \
          not the one that the token pins"
     )]
     OtherCluster,
@@ -55,7 +55,7 @@ pub async fn fetch_authority(address: &str, pin: Digest) -> Result<(String, Clus
     match tokio::time::timeout(TIMEOUT, connect).await {
         Ok(Ok(())) => {}
         Ok(Err(error)) => return Err(unreachable(&error)),
-        Err(_) => return Err(PinError::Unreachable(format!("no answer in {TIMEOUT:?}"))),
+        Err(_) => return Err(PinError::Unreachable(format!("no response within {TIMEOUT:?}"))),
     }
     let chain = std::mem::take(&mut *looker.seen.lock().unwrap_or_else(PoisonError::into_inner));
     let authority = chain.iter().find(|certificate| Digest::sha256(certificate) == pin);

@@ -81,7 +81,7 @@ pub async fn restore(
 ) -> Result<Founded> {
     let asked = (backup.to_owned(), epoch);
     let saved = rescue::read_backup(backup)?;
-    let cluster = saved.cluster.clone().context("the backup is of no founded cluster")?;
+    let cluster = saved.cluster.clone().context("the backup contains no cluster")?;
     let node = saved.index + 1;
     let epoch = epoch.unwrap_or(saved.epoch.saturating_add(1));
     if epoch <= saved.epoch {

@@ -75,7 +75,7 @@ fn apart(
 ) -> Result<Arc<LocalHost>> {
     let boot = std::fs::read_to_string("/proc/sys/kernel/random/boot_id")
         .context("cannot read the machine's boot id")?;
-    let boot: BootId = boot.trim().parse().context("the machine's boot id is no UUID")?;
+    let boot: BootId = boot.trim().parse().context("the machine's boot id is not a UUID")?;
     let state = state_directory(data, section);
     let process = DriverProcess {
         program: program(section)?,
@@ -210,7 +210,7 @@ impl DriverProcess {
 
     async fn run(&self) -> String {
         if let Err(error) = std::fs::create_dir_all(&self.state) {
-            return format!("cannot make {}: {error}", self.state.display());
+            return format!("cannot create {}: {error}", self.state.display());
         }
         let log = std::fs::OpenOptions::new()
             .create(true)

@@ -29,7 +29,7 @@ impl PeerLinks {
             while let Some(wire) = connections.recv().await {
                 tokio::spawn(async move {
                     if let Err(error) = receive_guest(Box::new(wire)).await {
-                        tracing::debug!(%error, "a simulated guest has not come");
+                        tracing::debug!(%error, "cannot receive a simulated guest");
                     }
                 });
             }
@@ -50,11 +50,11 @@ impl PeerLinks {
 impl Links for PeerLinks {
     async fn to(&self, boot: BootId) -> io::Result<Option<Box<dyn Wire>>> {
         let store = self.0.lock().unwrap_or_else(PoisonError::into_inner).clone();
-        let store = store.ok_or_else(|| io::Error::other("this node does not run"))?;
+        let store = store.ok_or_else(|| io::Error::other("this node is not running"))?;
         let view = store.view();
         let host = view.state.hosts.values().find(|host| host.boot() == Some(boot));
         let node = host.map(|host| host.node);
-        let node = node.ok_or_else(|| io::Error::other("it was started anew since, or is gone"))?;
+        let node = node.ok_or_else(|| io::Error::other("the host has rebooted or was removed"))?;
         if node == store.node() {
             return Ok(None);
         }

@@ -82,7 +82,7 @@ impl Sealer {
     pub fn open(&self, state: &State, sealed: &Sealed, bound_to: &str) -> Result<Vec<u8>, String> {
         let (row, key) = self.data_key(state)?;
         if sealed.key != row.version {
-            return Err("the secret was given up with an old data key; enter it again".to_owned());
+            return Err("the secret was discarded with an old data key; enter it again".to_owned());
         }
         let text = open(&key, sealed, bound_to)
             .ok_or("the secret is damaged, or belongs to something else; enter it again")?;
@@ -112,7 +112,7 @@ impl Sealer {
     /// Returns the data key's row, and the derived key that seals secrets.
     fn data_key<'a>(&self, state: &'a State) -> Result<(&'a DataKey, LessSafeKey), String> {
         let row: &DataKey = state.data_key().ok_or(
-            "the cluster has no data key yet, with which secrets are encrypted; run `novacron secret init`",
+            "the cluster has no data key yet to encrypt secrets with; run `novacron secret init`",
         )?;
         let bytes = unwrapped(&self.wrapping, row.version, &row.by_authority).ok_or(
             "secrets are locked, since the cluster was restored from a backup; run `novacron secret unlock` with the recovery key",

@@ -76,7 +76,7 @@ impl Device {
             told.entry("verification_uri").or_insert(address);
         }
         let read = serde_json::from_value(Value::Object(told));
-        read.map_err(|error| format!("answers with what is not understood: {error}"))
+        read.map_err(|error| format!("sent an invalid response: {error}"))
     }
 }
 
@@ -188,7 +188,7 @@ impl SignIns {
     pub(crate) async fn begin_device(&self, client: &Client<'_>) -> Result<Device, Problem> {
         let known = self.known(client).await?;
         let Some(endpoint) = &known.device_authorization_endpoint else {
-            let why = "the identity provider has no device flow, which signs commands in; use the dashboard";
+            let why = "the identity provider lacks the device flow, which the CLI needs; use the dashboard";
             return Err(Problem::Refused(why.to_owned()));
         };
         let answer = ask(&known, client, endpoint, &[("scope", &scope(client.issuer))]).await?;
@@ -275,7 +275,7 @@ async fn asked_groups(
     let told: Map<String, Value> =
         http::get(url, Some(access_token)).await.map_err(Problem::Provider)?;
     if told.get("sub").and_then(Value::as_str) != Some(subject) {
-        return Err(Problem::Provider(format!("{url} answers for somebody else")));
+        return Err(Problem::Provider(format!("{url} returned another user")));
     }
     Ok(Claims::groups(&told, claim).unwrap_or_default())
 }

@@ -37,7 +37,7 @@ pub fn declared(method: &MethodDescriptor) -> Result<(String, String), Box<dyn E
     if is_whole {
         return Ok((role, scope));
     }
-    let remedy = "add `option (access) = {role: …, scope: …}`; novacron/access.proto has the words";
+    let remedy = "add `option (access) = {role: …, scope: …}`; novacron/access.proto lists the values";
     Err(format!("{} does not declare who may call it: {remedy}", name(method)).into())
 }
 

@@ -96,7 +96,7 @@ pub fn labels(
 /// # Errors
 /// If it is not a UUID; reported for `field`.
 pub fn id<K: TypedUuidKind>(field: &str, text: &str) -> Result<TypedUuid<K>, Rejected> {
-    text.parse().map_err(|_| invalid(field, format!("{} is no id", clip(text))))
+    text.parse().map_err(|_| invalid(field, format!("{} is not an id", clip(text))))
 }
 
 /// A refusal of one field.

@@ -144,7 +144,7 @@ pub(crate) async fn admit(
             // Without a fresh state, a wrong credential looks like a new one.
             Ok(Err(_)) | Err(_) => Err(Unidentified::Refused(Box::new(errors::status(
                 Code::Unavailable,
-                "the credential is not known to this node, which cannot ask the others; try another",
+                "this node does not know the credential and cannot reach the others; try another node",
                 "NOT_FRESH",
             )))),
         };
@@ -160,7 +160,7 @@ pub(crate) async fn admit(
         // Anonymous requests have a timeout. For a stream it covers only the start of the response.
         Err(_) if open => match tokio::time::timeout(STRANGERS_PATIENCE, next.run(request)).await {
             Ok(response) => response,
-            Err(_) => refuse(Status::deadline_exceeded("the request was not answered in time")),
+            Err(_) => refuse(Status::deadline_exceeded("the request timed out")),
         },
         Err(Unidentified::Refused(status) | Unidentified::Unknown(status)) => refuse(*status),
     }

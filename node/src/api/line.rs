@@ -97,12 +97,12 @@ impl Lines {
         let here = here.unwrap_or_default();
         if here >= port.lines_max() {
             return Err(Status::failed_precondition(match port {
-                Port::Console => "somebody else is attached to the console",
-                Port::Screen => "too many others are connected to the screen",
+                Port::Console => "another client is attached to the console",
+                Port::Screen => "too many clients are connected to the screen",
             }));
         }
         if total >= LINES_MAX {
-            let message = "the node carries as many consoles and screens as it can; try another";
+            let message = "this node has too many console and screen connections; try another node";
             return Err(Status::resource_exhausted(message));
         }
         all.insert((vm, port), here + 1);
@@ -134,7 +134,7 @@ pub(super) fn guest<'a>(
     vm: &str,
     capability: Capability,
 ) -> Result<&'a Instance, Status> {
-    let off = || errors::status(Code::FailedPrecondition, "the VM does not run", "NOT_RUNNING");
+    let off = || errors::status(Code::FailedPrecondition, "the VM is not running", "NOT_RUNNING");
     let instance = seen.instance(seen.vm(project, vm)?).ok_or_else(off)?;
     seen.expect(instance, capability)?;
     Ok(instance)
@@ -218,7 +218,7 @@ async fn through(
             Port::Screen => client.attach_screen(request).await,
         }
     };
-    let late = |_| Status::deadline_exceeded("the node that drives the host does not answer");
+    let late = |_| Status::deadline_exceeded("the node that drives the host does not respond");
     let shown = tokio::time::timeout(NODE_TIMEOUT, asked).await.map_err(late)?;
     let shown = shown.map_err(|status| refused(client::Error::Refused(Box::new(status))))?;
     Ok(Box::pin(shown.into_inner().inspect(move |_| {

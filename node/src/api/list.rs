@@ -151,7 +151,7 @@ fn read_token(token: &str, list: Digest) -> Result<Option<String>, domain::rejec
     }
     let wrong = || {
         let message = "belongs to another list; send it with the filter, order and project it \
-                       came with, or begin without one";
+                       came with, or start again without a token";
         invalid("page.page_token", message)
     };
     let bytes = URL_SAFE_NO_PAD.decode(token).map_err(|_| wrong())?;

@@ -41,15 +41,15 @@ impl Places {
         let what = self.what;
         let full = match &project {
             Some(project) if own >= share(self.max) => Some(format!(
-                "project {project} has {own} {what} open on this node, the most for one project"
+                "project {project} has {own} {what} open on this node, the limit for one project"
             )),
             _ if all >= self.max => {
-                Some(format!("this node has {all} {what} open, the most that it takes"))
+                Some(format!("this node has {all} {what} open, which is its limit"))
             }
             _ => None,
         };
         if let Some(full) = full {
-            let message = format!("{full}; end one, try again later, or use another node");
+            let message = format!("{full}; close one, try again later, or use another node");
             return Err(errors::status(Code::ResourceExhausted, &message, "NODE_BUSY"));
         }
         taken.insert(project.clone(), own + 1);
@@ -89,7 +89,7 @@ mod tests {
         for (who, refusal) in [
             ("red", ""),
             ("red", ""),
-            ("red", "project red has 2 uploads open on this node, the most for one project"),
+            ("red", "project red has 2 uploads open on this node, the limit for one project"),
             ("blue", ""),
             ("-red", ""),
             ("red", ""),
@@ -98,7 +98,7 @@ mod tests {
             ("green", ""),
             ("pink", ""),
             ("pink", ""),
-            ("grey", "this node has 8 uploads open, the most that it takes"),
+            ("grey", "this node has 8 uploads open, which is its limit"),
             ("", ""),
             ("-pink", ""),
             ("grey", ""),

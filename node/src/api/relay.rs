@@ -55,7 +55,7 @@ impl Api {
             return local.map(Driven::Here).ok_or_else(missing);
         }
         if is_passed_on(caller) {
-            let moved = "the host has moved to another node; ask again";
+            let moved = "the host has moved to another node; try again";
             return Err(unreachable(moved));
         }
         let node = node.and_then(|node| seen.node(node));
@@ -177,7 +177,7 @@ pub(super) async fn within<T>(
     call: impl Future<Output = Result<T, DriverError>>,
 ) -> Result<T, Status> {
     let late = || {
-        let message = format!("the host did not answer in {HOST_TIMEOUT:?}");
+        let message = format!("the host did not respond within {HOST_TIMEOUT:?}");
         errors::status(Code::DeadlineExceeded, &message, "HOST_SILENT")
     };
     let answered = tokio::time::timeout(HOST_TIMEOUT, call).await.map_err(|_| late())?;

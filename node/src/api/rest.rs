@@ -153,12 +153,12 @@ async fn whole(
             Ok(Err(_)) => (
                 StatusCode::PAYLOAD_TOO_LARGE,
                 Code::InvalidArgument,
-                format!("the request's body is cut, or has more than {most} bytes"),
+                format!("the request's body is truncated, or has more than {most} bytes"),
             ),
             Err(_) => (
                 StatusCode::REQUEST_TIMEOUT,
                 Code::DeadlineExceeded,
-                format!("the request's body has not come within {patience:?}"),
+                format!("the request's body did not arrive within {patience:?}"),
             ),
         };
     let body = json!({"code": code as i32, "message": message, "details": []});

@@ -67,8 +67,8 @@ impl JoinSecret {
     /// If it is malformed; the error is a message for the user.
     pub fn parse(text: &str) -> Result<JoinSecret, String> {
         let malformed = || {
-            "this is no join token: it looks like `ncj.…`, in one piece; `novacron token create` \
-             makes one"
+            "this is not a join token: expected `ncj.…`, in one piece; `novacron token create` \
+             creates one"
                 .to_owned()
         };
         let parts: Vec<&str> = text.trim().split('.').collect();

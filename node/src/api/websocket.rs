@@ -64,7 +64,7 @@ pub(super) async fn open(
     };
     // Checked first, so that another origin cannot use up the ticket.
     if !is_of_this_site(&headers) {
-        let message = "the page comes from another address than this node's; see `Origin`";
+        let message = "the page's `Origin` does not match this node's address";
         return rest::response(&errors::denied(message));
     }
     let secret = match wanted {
@@ -207,7 +207,7 @@ async fn carry<E>(
 fn frame(end: End) -> Option<CloseFrame> {
     let (code, reason) = match end {
         End::Left => return None,
-        End::Silent => (close_code::AWAY, format!("nothing was heard for {SILENCE_MAX:?}")),
+        End::Silent => (close_code::AWAY, format!("the browser sent nothing for {SILENCE_MAX:?}")),
         End::Moved => {
             (close_code::RESTART, "the VM has moved to another host; connect again".to_owned())
         }

@@ -80,7 +80,7 @@ async fn pass_on(State(proxy): State<Arc<Proxy>>, request: Request) -> Response 
     // Prevents DNS rebinding: another site's name may resolve to this address.
     let host = parts.headers.get(HOST).and_then(|host| host.to_str().ok()).unwrap_or_default();
     if !proxy.hosts.iter().any(|own| own == host) {
-        return refuse(StatusCode::FORBIDDEN, "this address is not for pages of others");
+        return refuse(StatusCode::FORBIDDEN, "the `Host` header does not match this proxy");
     }
     let own = format!("http://{host}");
     let switches = parts.headers.contains_key(UPGRADE);
@@ -89,7 +89,7 @@ async fn pass_on(State(proxy): State<Arc<Proxy>>, request: Request) -> Response 
         return join(&proxy, Request::from_parts(parts, body)).await;
     }
     let Ok(body) = axum::body::to_bytes(body, BODY_BYTES_MAX).await else {
-        return refuse(StatusCode::PAYLOAD_TOO_LARGE, "the request is cut, or larger than 1 MiB");
+        return refuse(StatusCode::PAYLOAD_TOO_LARGE, "the request is truncated, or larger than 1 MiB");
     };
     let (verb, path) = (&parts.method, parts.uri.path());
     let repeatable = verb.is_safe() || path.starts_with("/v1/session") || has_id(&body);
@@ -120,7 +120,7 @@ async fn join(proxy: &Proxy, mut request: Request) -> Response {
     let answer = match tokio::time::timeout(SILENCE_MAX, asked).await {
         Ok(Ok(answer)) => answer,
         Ok(Err(error)) => return refuse(StatusCode::BAD_GATEWAY, &error.to_string()),
-        Err(_) => return refuse(StatusCode::GATEWAY_TIMEOUT, "the node does not answer"),
+        Err(_) => return refuse(StatusCode::GATEWAY_TIMEOUT, "the node does not respond"),
     };
     if answer.status() != StatusCode::SWITCHING_PROTOCOLS {
         return refuse(answer.status(), "the node refuses the connection");

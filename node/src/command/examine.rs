@@ -37,7 +37,7 @@ pub(super) enum ConfigVerb {
 pub(super) fn check(file: &ConfigFile) -> Result<()> {
     let file = file.find()?;
     Config::read_for_setup(&file)?;
-    println!("{} is good", file.display());
+    println!("{} is valid", file.display());
     Ok(())
 }
 

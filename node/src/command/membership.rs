@@ -240,7 +240,7 @@ async fn enter(config: &Config, token: &str) -> Result<Name> {
         joined = founding::join(&setup, token) => joined,
         signal = stop_signal() => {
             signal?;
-            let text = "interrupted before the cluster answered; run the command again";
+            let text = "interrupted before the cluster responded; run the command again";
             Err(cli::Exit::Interrupted(text.to_owned()).into())
         }
     }

@@ -54,7 +54,7 @@ pub(super) enum Node {
         #[arg(long)]
         yes: bool,
     },
-    /// Get admin access to the cluster for an hour, if nobody has a credential or can sign in. Needs root.
+    /// Get admin access to the cluster for an hour, if no admin has a credential or can sign in. Needs root.
     ///
     /// The reason is shown in `novacron credential list -o wide`, and an alert fires while the access lasts.
     EmergencyAccess {
@@ -99,7 +99,7 @@ pub(super) async fn run(verb: Node, common: cli::Common) -> Result<()> {
             let config = Config::read(&config.find()?)?;
             let file = cli::NewAccess::prepare(access_out)?;
             let file = file.write(&emergency::access(&config, &reason).await?)?;
-            println!("Commands with --access {} are an admin's for an hour.", file.display());
+            println!("Commands with --access {} have admin rights for an hour.", file.display());
             Ok(())
         }
         Node::Recover { config, lost, yes } => recover(&config, &lost, yes).await,
@@ -117,7 +117,7 @@ async fn empty_host(file: &ConfigFile, name: &str, yes: bool) -> Result<()> {
     let holdings = Holdings::find(&Config::read(&file.find()?)?, name).await?;
     if holdings.is_ours() {
         bail!(
-            "the disks on host {name} are its own; to delete them, delete its VMs with `novacron vm delete`"
+            "host {name} owns its disks; to delete them, delete its VMs with `novacron vm delete`"
         );
     }
     if !yes {

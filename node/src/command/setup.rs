@@ -34,7 +34,7 @@ pub(super) struct MachineOptions {
     /// The port of the API. Nodes reach each other at the next port. Default: 7400.
     #[arg(long, value_name = "PORT", value_parser = clap::value_parser!(u16).range(1..65535), help_heading = NEW)]
     port: Option<u16>,
-    /// What runs VMs on this machine. Default: libvirt if it and its driver are installed, else none.
+    /// The driver that runs VMs on this machine. Default: libvirt if it and its driver are installed, else none.
     #[arg(long, value_name = "DRIVER", help_heading = NEW)]
     driver: Option<Driver>,
 }
@@ -168,7 +168,7 @@ async fn read(file: &Path, machine: &MachineOptions, cluster: Option<&Name>) -> 
     let config = Config::read_for_setup(file)?;
     let other_name = cluster.is_some_and(|name| name.as_str() != config.cluster.name.get_ref());
     if let Some(option) = machine.contradicts(&config).or(other_name.then_some("--name")) {
-        bail!("{} says otherwise than {option}; edit the file instead", file.display());
+        bail!("{} contradicts {option}; edit the file instead", file.display());
     }
     if !files::is_set_up(&config.node.data_directory) {
         refuse(&config, "").await?;

@@ -65,7 +65,7 @@ pub async fn way_to_cluster(token: &str) -> Result<IpAddr> {
         match tokio::time::timeout(PATIENCE, TcpStream::connect(address)).await {
             Ok(Ok(stream)) => return Ok(stream.local_addr()?.ip()),
             Ok(Err(error)) => failures.push(format!("  {address}: {error}")),
-            Err(_) => failures.push(format!("  {address}: no answer in {PATIENCE:?}")),
+            Err(_) => failures.push(format!("  {address}: no response within {PATIENCE:?}")),
         }
     }
     Err(unanswered(&failures))
@@ -73,7 +73,7 @@ pub async fn way_to_cluster(token: &str) -> Result<IpAddr> {
 
 fn unanswered(failures: &[String]) -> anyhow::Error {
     anyhow::anyhow!(
-        "no node of the cluster could be asked:\n{}\nIs the first node running, and is its API address \
+        "no node of the cluster could be reached:\n{}\nIs the first node running, and is its API address \
          reachable from here?",
         failures.join("\n")
     )

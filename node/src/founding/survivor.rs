@@ -31,7 +31,7 @@ impl Survivor {
         let state = stopped.state();
         let node = state.nodes.get(&files.node.node);
         let node =
-            node.context("this node is no member of its cluster; nothing can go on from it")?;
+            node.context("this node is not a member of its cluster, so it cannot recover it")?;
         let node = Node::clone(node);
         let others = state.nodes.values().filter(|row| row.id != node.id);
         Ok(Survivor {

@@ -76,12 +76,12 @@ impl Sealer {
         let recovery = recovery_key.trim().strip_prefix(PREFIX);
         let recovery = recovery.and_then(|text| URL_SAFE_NO_PAD.decode(text).ok());
         let recovery = recovery.filter(|bytes| bytes.len() == 32).ok_or_else(|| {
-            wrong("is no recovery key: it looks like `ncr.…` and has 47 characters")
+            wrong("is not a recovery key: expected `ncr.…`, 47 characters")
         })?;
         let data_key = unwrapped(&key_for(&recovery, DATA_KEY), row.version, &row.by_recovery);
         let data_key = data_key.ok_or_else(|| {
             let (version, made) = (row.version, time(row.made_wall_ms));
-            wrong(&format!("is another one; use that of data key {version}, created at {made}"))
+            wrong(&format!("does not match; use the one for data key {version}, created at {made}"))
         })?;
         let by_authority = wrapped(&self.wrapping, row.version, &data_key);
         Ok(DataKeyCommand::Wrap { version: row.version, by_authority })

@@ -87,7 +87,7 @@ fn secret_opens_only_for_its_object_and_key() {
     };
     check("itself", &sealed, "a", Ok(TEXT));
     check("another binding", &sealed, "b", Err("belongs to something else"));
-    check("another version", &Sealed { key: 2, ..sealed.clone() }, "a", Err("given up"));
+    check("another version", &Sealed { key: 2, ..sealed.clone() }, "a", Err("discarded"));
     (0..sealed.bytes.len()).for_each(|at| check("bent", &bent(at), "a", Err("is damaged")));
     (0..sealed.bytes.len()).for_each(|length| check("cut", &short(length), "a", Err("is damaged")));
 

@@ -48,7 +48,7 @@ impl Configuration {
         let place = format!("{bare}/.well-known/openid-configuration");
         let mut found: Configuration = http::get(&place, None).await?;
         if found.issuer.trim_end_matches('/') != bare {
-            return Err(format!("{place} is of {}; use that URL", found.issuer));
+            return Err(format!("{place} names the issuer {}; use that URL", found.issuer));
         }
         found.check()?;
         let keys: Keys = http::get(&found.jwks_uri, None).await?;

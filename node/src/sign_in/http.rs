@@ -36,7 +36,7 @@ impl Answer {
     /// Parses the body as JSON.
     pub(super) fn read<T: DeserializeOwned>(&self) -> Result<T, String> {
         serde_json::from_slice(&self.body).map_err(|error| {
-            format!("answers {} with what is not understood: {error}", self.status)
+            format!("returned {} with an invalid body: {error}", self.status)
         })
     }
 }
@@ -50,7 +50,7 @@ pub(super) async fn get<T: DeserializeOwned>(url: &str, token: Option<&str>) -> 
     };
     let answer = send(request).await.map_err(|why| format!("{url} {why}"))?;
     if !answer.is_success() {
-        return Err(format!("{url} answers {}", answer.status));
+        return Err(format!("{url} returned {}", answer.status));
     }
     answer.read().map_err(|why| format!("{url} {why}"))
 }
@@ -91,19 +91,19 @@ fn client(url: &str) -> Result<Client, String> {
 }
 
 async fn send(request: RequestBuilder) -> Result<Answer, String> {
-    let lost = |error: reqwest::Error| format!("does not answer: {}", causes(&error.without_url()));
+    let lost = |error: reqwest::Error| format!("does not respond: {}", causes(&error.without_url()));
     let answer = request.header(ACCEPT, "application/json").send().await.map_err(lost)?;
     let status = answer.status().as_u16();
     Ok(Answer { status, body: whole(answer).await? })
 }
 
 async fn whole(mut answer: Response) -> Result<Vec<u8>, String> {
-    let lost = |error: reqwest::Error| format!("stopped answering: {}", error.without_url());
+    let lost = |error: reqwest::Error| format!("stopped responding: {}", error.without_url());
     let mut body = Vec::new();
     while let Some(piece) = answer.chunk().await.map_err(lost)? {
         body.extend_from_slice(&piece);
         if body.len() > BODY_BYTES_MAX {
-            return Err(format!("answers with more than {BODY_BYTES_MAX} bytes"));
+            return Err(format!("returned more than {BODY_BYTES_MAX} bytes"));
         }
     }
     Ok(body)

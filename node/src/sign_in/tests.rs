@@ -120,9 +120,9 @@ fn token_is_accepted_only_with_valid_claims() {
         (json!({"exp": now_s - 120}), "has expired"),
         (json!({"exp": null}), "Missing required claim: exp"),
         (json!({"nbf": now_s + 120}), "not valid yet"),
-        (json!({"iat": now_s + 120}), "not of this moment"),
-        (json!({"iat": now_s - 900}), "not of this moment"),
-        (json!({"iat": u64::MAX}), "not of this moment"),
+        (json!({"iat": now_s + 120}), "not issued just now"),
+        (json!({"iat": now_s - 900}), "not issued just now"),
+        (json!({"iat": u64::MAX}), "not issued just now"),
         (json!({"sub": null}), "cannot be read"),
     ] {
         for (key, header) in

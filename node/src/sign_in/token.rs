@@ -39,7 +39,7 @@ pub(super) struct Claims {
 /// Why a token is refused.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Refusal {
-    /// None of the keys has signed it; a newer one may have.
+    /// No known key matches. The provider may have rotated its keys.
     UnknownKey,
     /// The problem, as words that follow "the ID token".
     Wrong(String),
@@ -53,7 +53,7 @@ fn wrong(why: impl Into<String>) -> Refusal {
 pub(super) fn check(token: &str, keys: &[Jwk], expected: &Expected) -> Result<Claims, Refusal> {
     signature::install();
     // Refuse `none` and HMAC algorithms.
-    let algorithm = |why: String| wrong(format!("is not signed as it must be: {why}"));
+    let algorithm = |why: String| wrong(format!("is not signed with an accepted algorithm: {why}"));
     let header = decode_header(token).map_err(|error| algorithm(error.to_string()))?;
     if !ALGORITHMS.contains(&header.alg) {
         return Err(algorithm(format!("{:?}", header.alg)));
@@ -88,7 +88,7 @@ fn validation(algorithm: Algorithm, expected: &Expected) -> Validation {
 fn words(error: &Error) -> String {
     match error.kind() {
         ErrorKind::InvalidSignature => "has a wrong signature".to_owned(),
-        ErrorKind::InvalidIssuer => "is of another issuer".to_owned(),
+        ErrorKind::InvalidIssuer => "is from another issuer".to_owned(),
         ErrorKind::InvalidAudience => "is for another client".to_owned(),
         ErrorKind::ExpiredSignature => {
             "has expired; compare the clocks of the issuer and of this node".to_owned()
@@ -104,14 +104,14 @@ impl Claims {
     /// Checks what the library does not.
     fn expect(self, expected: &Expected) -> Result<Claims, Refusal> {
         if expected.nonce.is_some() && self.nonce.as_deref() != expected.nonce {
-            return Err(wrong("is of another sign-in"));
+            return Err(wrong("is for another sign-in"));
         }
         if self.azp.as_deref().is_some_and(|client| client != expected.client_id) {
             return Err(wrong("was issued to another client"));
         }
         let now_s = wall_ms() / 1000;
         if self.iat > now_s + LEEWAY_S || self.iat + AGE_S_MAX + LEEWAY_S < now_s {
-            let why = "is not of this moment; compare the clocks of the issuer and of this node";
+            let why = "was not issued just now; compare the clocks of the issuer and of this node";
             return Err(wrong(why));
         }
         Ok(self)

@@ -108,7 +108,7 @@ pub fn read_rule(named: &str, rule: v1::AlertRule) -> Result<AlertCommand, Rejec
     let signal = Signal::ALL.into_iter().find(|signal| signal.as_str() == rule.signal);
     let signal = signal.ok_or_else(|| {
         let all: Vec<&str> = Signal::ALL.iter().map(|signal| signal.as_str()).collect();
-        invalid("rule.signal", format!("is none; use one of {}", all.join(", ")))
+        invalid("rule.signal", format!("is not a signal; use one of {}", all.join(", ")))
     })?;
     let test = match rule.test.as_str() {
         "above" => Test::Above(rule.value),

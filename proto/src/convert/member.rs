@@ -31,9 +31,9 @@ pub fn member(member: &Member) -> v1::Member {
 /// Unless exactly one of them is given.
 pub fn read_who(user: &str, group: &str) -> Result<Who, Rejected> {
     match (user, group) {
-        ("", "") => Err(invalid("user", "name a person here, or a group in `group`")),
+        ("", "") => Err(invalid("user", "name a user here, or a group in `group`")),
         (user, "") => Ok(Who::User(user.to_owned())),
         ("", group) => Ok(Who::Group(group.to_owned())),
-        (_, _) => Err(invalid("group", "name either a person or a group, not both")),
+        (_, _) => Err(invalid("group", "name either a user or a group, not both")),
     }
 }

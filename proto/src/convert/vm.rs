@@ -206,7 +206,7 @@ pub fn read_spec(spec: Option<v1::VmSpec>) -> Result<VmSpec, Rejected> {
         (_, true) => UserData::from(spec.user_data),
         (true, false) => UserData::from(&*spec.user_data_bytes),
         (false, false) => {
-            problems.add("spec.user_data_bytes", "is there beside spec.user_data; use one of them");
+            problems.add("spec.user_data_bytes", "conflicts with spec.user_data; use one of them");
             UserData::default()
         }
     };

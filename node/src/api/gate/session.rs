@@ -106,7 +106,7 @@ impl Gate {
         tokio::spawn(async move {
             let command = Command::Session(SessionCommand::Renew { session });
             if let Err(error) = store.propose(principal, None, command).await {
-                tracing::debug!(%error, "the use of a session was not noted");
+                tracing::debug!(%error, "cannot renew a session");
             }
             drop(turn);
         });

@@ -48,7 +48,7 @@ impl Alerts for Api {
 
     async fn set_alert_rule(&self, request: Request<v1::SetAlertRuleRequest>) -> Reply {
         let message = request.get_ref();
-        let missing = || convert::invalid("rule", "is missing; say what it is to be like");
+        let missing = || convert::invalid("rule", "is required");
         let rule = message.rule.clone().ok_or_else(|| errors::rejected(missing()))?;
         let command = convert::alert::read_rule(&message.alert_rule, rule);
         let command = Command::Alert(command.map_err(errors::rejected)?);
@@ -92,7 +92,7 @@ impl Alerts for Api {
 
     async fn set_silence(&self, request: Request<v1::SetSilenceRequest>) -> Reply {
         let message = request.get_ref();
-        let missing = || convert::invalid("what", "is missing; say what it is to be like");
+        let missing = || convert::invalid("what", "is required");
         let what = message.what.clone().ok_or_else(|| errors::rejected(missing()))?;
         let command = convert::alert::read_silence(&message.silence, what);
         let command = Command::Alert(command.map_err(errors::rejected)?);

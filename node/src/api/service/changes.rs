@@ -72,7 +72,7 @@ impl Api {
         change: Option<Change>,
     ) -> Result<Answer, Status> {
         let change = change.ok_or_else(|| {
-            errors::rejected(proto::convert::invalid("change", "say which change is to be made"))
+            errors::rejected(proto::convert::invalid("change", "is required"))
         })?;
         let caller = self.gate.renewed(&caller)?;
         let method = method(&change);

@@ -235,7 +235,7 @@ impl Clusters for Api {
         };
         let joined = self.gate.join(join, &message.hosts).await?;
         let node_id: NodeId =
-            joined.object.parse().map_err(|_| Status::internal("the answer names no node"))?;
+            joined.object.parse().map_err(|_| Status::internal("the outcome has no node id"))?;
         let subject = Subject { cluster: self.files.node.cluster, node: node_id, addresses };
         let certificate = self
             .files

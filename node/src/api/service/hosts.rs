@@ -63,7 +63,7 @@ fn drain_row(state: &State, vm: &Vm, fate: Fate, failed: Option<String>) -> v1::
     let failed = failed.unwrap_or_default();
     let (fate, host, reason) = match fate {
         Fate::Leaving => ("leaving", None, failed),
-        Fate::Waits => ("waits", None, "something else is done with it first".to_owned()),
+        Fate::Waits => ("waits", None, "another operation on it must end first".to_owned()),
         Fate::Leaves(host) => ("leaves", state.hosts.get(&host), failed),
         Fate::Stays(reason) => ("stays", None, reason),
     };

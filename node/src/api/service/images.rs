@@ -35,7 +35,7 @@ impl Api {
         // `decide` refuses more than two files.
         for file in files.iter().take(2) {
             let head = self.head_for(&view, node.id, file.sha256).await.map_err(|why| {
-                let message = format!("{holder} cannot be asked for {}: {why}", file.sha256);
+                let message = format!("cannot ask {holder} for {}: {why}", file.sha256);
                 errors::status(Code::Unavailable, &message, "HOLDER_UNREACHABLE")
             })?;
             let Some(head) = head else {

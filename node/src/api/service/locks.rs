@@ -122,7 +122,7 @@ impl Api {
             return Ok(v1::AcquireLockResponse { outcome: Some(outcome), ..Default::default() });
         }
         // A retry continues with the first request's ticket.
-        let ticket = outcome.object.parse().map_err(|_| Status::internal("a ticket is no id"))?;
+        let ticket = outcome.object.parse().map_err(|_| Status::internal("the ticket is not an id"))?;
         self.gate.read(Consistency::AtLeast(Revision::from_u64(outcome.revision))).await?;
         let mut views = self.gate.views()?;
         let decided =
@@ -132,7 +132,7 @@ impl Api {
             Standing::Held(lock) => (true, lock.holder.fence.as_u64(), lock.holder.ttl_ms),
             Standing::Waits => (false, 0, 0),
             Standing::Gone => {
-                let message = format!("lock {} was not freed in time, or its time is over", lock.1);
+                let message = format!("lock {} was not released in time, or has expired", lock.1);
                 return Err(errors::rejected(Rejected::new(Reason::LockHeld, message)));
             }
         };

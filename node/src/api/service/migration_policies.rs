@@ -15,7 +15,7 @@ use crate::api::{
 impl MigrationPolicies for Api {
     async fn set_migration_policy(&self, request: Request<v1::SetMigrationPolicyRequest>) -> Reply {
         let message = request.get_ref();
-        let missing = || convert::invalid("policy", "is missing; say what it is to be like");
+        let missing = || convert::invalid("policy", "is required");
         let policy = message.policy.clone().ok_or_else(|| errors::rejected(missing()))?;
         let command = convert::migration_policy::read(&message.migration_policy, policy);
         let command = Command::MigrationPolicy(command.map_err(errors::rejected)?);

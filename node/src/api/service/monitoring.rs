@@ -51,7 +51,7 @@ fn parted<A>(asked: Vec<(String, Result<A, client::Error>)>) -> (Vec<A>, Vec<Str
             // The node does not know the object yet, so it has no samples.
             Err(client::Error::Refused(status)) if status.code() == Code::NotFound => {}
             Err(error) => {
-                tracing::debug!(%name, %error, "a node did not say what its hosts use");
+                tracing::debug!(%name, %error, "cannot get usage samples from a node");
                 silent.push(name);
             }
         }
@@ -205,7 +205,7 @@ impl Api {
         let read = move || monitor.read(of, window.step, window.from_s, window.to_s);
         let read = tokio::task::spawn_blocking(read).await;
         let read = read.map_err(|error| Status::internal(error.to_string()))?;
-        read.map_err(|error| Status::internal(format!("what was measured cannot be read: {error}")))
+        read.map_err(|error| Status::internal(format!("cannot read the usage samples: {error}")))
     }
 
     fn vm_use(&self, seen: &Visible, project: Option<&Name>) -> Vec<v1::Use> {

@@ -51,7 +51,7 @@ impl Sessions for Api {
             }
             (None, _) => {
                 let message =
-                    "this request uses a credential and no session; `RevokeCredential` ends that";
+                    "this request uses a credential, not a session; revoke it with `RevokeCredential`";
                 return Err(errors::rejected(Rejected::new(Reason::NotFound, message)));
             }
         };

@@ -29,7 +29,7 @@ impl Visible {
         // A recreated object may also have a resolved alert; prefer the other.
         let found = found.min_by_key(|alert| alert.state == AlertState::Resolved);
         let text: String = name.chars().take(64).collect();
-        let missing = format!("rule {rule} has no alert of {text}");
+        let missing = format!("rule {rule} has no alert for {text}");
         found.ok_or_else(|| Rejected::new(Reason::NotFound, missing).into())
     }
 

@@ -114,7 +114,7 @@ fn alerted(state: &State, of: AlertSubject) -> &str {
     name.map_or("", Name::as_str)
 }
 
-/// What happened to the object, in a word.
+/// Returns the verb for a change, such as `created` or `deleted`.
 #[allow(clippy::wildcard_enum_match_arm, reason = "any resource can be said to have changed")]
 pub(super) fn verb(event: &Event, change: &Change) -> &'static str {
     let since = |wall_ms: u64, verb| if wall_ms == event.wall_ms { verb } else { "changed" };

@@ -38,13 +38,13 @@ impl Backups for Api {
     type BackUpStream = Pieces;
 
     async fn back_up(&self, _: Request<v1::BackUpRequest>) -> Reply<Pieces> {
-        let busy = |_| Status::resource_exhausted("the node makes another backup; try again later");
+        let busy = |_| Status::resource_exhausted("another backup is in progress on this node; try again later");
         let turn = self.backups.clone().try_acquire_owned().map_err(busy)?;
         let view = self.view(None).await?.into_whole()?;
         let data = self.directory.clone();
         // The disk may be full; `UNAVAILABLE` makes the client try another node.
         let failed =
-            |error: &dyn std::fmt::Display| Status::unavailable(format!("no backup: {error}"));
+            |error: &dyn std::fmt::Display| Status::unavailable(format!("backup failed: {error}"));
         let made = tokio::task::spawn_blocking(move || {
             let directory = Scratch::make(data.join("backup"))?;
             let path = Store::back_up(&view, &directory.0).map_err(std::io::Error::other)?;

@@ -39,7 +39,7 @@ pub(super) async fn delete(
     let Orphan { id, vm, running, .. } =
         found.ok_or_else(|| errors::rejected(not_found("orphan", &request.orphan)))?;
     if running && !request.end_guest {
-        let message = format!("the guest of orphan {id} runs; end it first, or with end_guest");
+        let message = format!("the guest of orphan {id} is running; stop it first, or set end_guest");
         return Err(errors::status(Code::FailedPrecondition, &message, "ORPHAN_RUNS"));
     }
     match vm.parse::<VmId>() {

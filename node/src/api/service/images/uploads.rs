@@ -45,7 +45,7 @@ impl Uploads for Api {
         let caller = auth::caller()?;
         let mut pieces = request.into_inner();
         let first = next(&mut pieces).await?;
-        let first = first.ok_or_else(|| Status::invalid_argument("nothing was announced"))?;
+        let first = first.ok_or_else(|| Status::invalid_argument("the stream has no first message"))?;
         let file = Digest::from_hex(&first.sha256)
             .ok_or_else(|| errors::rejected(invalid("sha256", "must be 64 hexadecimal digits")))?;
         expect_size(first.size_bytes)?;
@@ -67,7 +67,7 @@ impl Uploads for Api {
         while let Some(piece) = next(&mut pieces).await? {
             self.gate.expect_valid(&caller)?;
             if Instant::now() > late {
-                return Err(Status::deadline_exceeded("the file comes too slowly"));
+                return Err(Status::deadline_exceeded("the upload is too slow"));
             }
             incoming.write(&piece.data).await.map_err(refused)?;
         }
@@ -80,7 +80,7 @@ impl Uploads for Api {
 }
 
 fn expect_size(size_bytes: u64) -> Result<(), Status> {
-    let message = format!("at most {FILE_BYTES_MAX} bytes are taken");
+    let message = format!("at most {FILE_BYTES_MAX} bytes are allowed");
     let refused = || errors::rejected(invalid("size_bytes", message));
     (size_bytes <= FILE_BYTES_MAX).then_some(()).ok_or_else(refused)
 }
@@ -113,7 +113,7 @@ impl Api {
         let holder = &request.get_ref().holder;
         if !holder.is_empty() && *holder != own.name.as_str() && !is_passed_on(request.metadata()) {
             let holder = seen.nodes().find(|node| node.name.as_str() == holder);
-            let holder = holder.ok_or_else(|| errors::rejected(invalid("holder", "is no node")))?;
+            let holder = holder.ok_or_else(|| errors::rejected(invalid("holder", "is not a node")))?;
             let node = self.neighbour(holder, request.metadata(), NODE_TIMEOUT)?;
             return pass_on!(node, ImagesClient<_>, upload_image_piece, request);
         }
@@ -130,7 +130,7 @@ impl Api {
         }
         let begun = self.pieces.lock().unwrap_or_else(PoisonError::into_inner).get(&key).cloned();
         let gone = || {
-            let message = "no such upload is under way here; send the file again from its start";
+            let message = "no such upload is in progress on this node; send the file again from its start";
             errors::rejected(Rejected::new(Reason::NotFound, message))
         };
         let (told, answer) = oneshot::channel();
@@ -185,7 +185,7 @@ async fn join(mut incoming: Incoming, size_bytes: u64, mut pieces: mpsc::Receive
         // A retry of the last chunk, whose response was lost.
         let is_known = offset.checked_add(data.len() as u64) == Some(written);
         let taken = if !is_known && offset != written {
-            let message = format!("{written} bytes have come; go on there");
+            let message = format!("{written} bytes were received; continue at that offset");
             Err(errors::rejected(invalid("offset", message)))
         } else if !is_known && let Err(error) = incoming.write(&data).await {
             let _ = told.send(Err(refused(error)));
@@ -206,7 +206,7 @@ async fn next(
     pieces: &mut Streaming<v1::UploadImageFileRequest>,
 ) -> Result<Option<v1::UploadImageFileRequest>, Status> {
     let piece = tokio::time::timeout(SILENCE_MAX, pieces.message()).await;
-    piece.map_err(|_| Status::deadline_exceeded(format!("nothing came for {SILENCE_MAX:?}")))?
+    piece.map_err(|_| Status::deadline_exceeded(format!("no data for {SILENCE_MAX:?}")))?
 }
 
 fn refused(error: DriverError) -> Status {
@@ -241,7 +241,7 @@ mod tests {
             (vec![(0, "abc"), (3, "def")], whole, 1),
             (vec![(0, "abc"), (0, "abc"), (3, "def")], whole, 1),
             (vec![(0, "abc"), (4, "ef"), (3, "def")], whole, 1),
-            (vec![(0, "abc"), (4, "ef")], "offset: 3 bytes have come; go on there", 0),
+            (vec![(0, "abc"), (4, "ef")], "offset: 3 bytes were received; continue at that offset", 0),
             (vec![(0, "abc"), (3, "defg")], "the file is longer than announced", 0),
             (vec![(0, "abc")], "", 0),
         ] {

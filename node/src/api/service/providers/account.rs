@@ -82,7 +82,7 @@ async fn ask(
 ) -> Result<cloud::Account, Status> {
     let asked = async { cloud::open(kind, credentials, endpoint, region)?.account().await };
     let silent = |_| {
-        let message = format!("no answer within {} s", PATIENCE.as_secs());
+        let message = format!("no response within {} s", PATIENCE.as_secs());
         Err(DriverError::new(ErrorKind::Transient, message))
     };
     let answer = tokio::time::timeout(PATIENCE, asked).await.unwrap_or_else(silent);
@@ -137,8 +137,8 @@ fn refusal(kind: Kind, region: &str, error: &DriverError) -> Status {
         | ErrorKind::Protocol
         | ErrorKind::Ambiguous => {
             let message = format!(
-                "the credentials could not be tried at {kind} in region {region}: {why}; check the endpoint and whether \
-                 this node can connect to it"
+                "the credentials could not be verified at {kind} in region {region}: {why}; check the endpoint and \
+                 whether this node can connect to it"
             );
             // Not `UNAVAILABLE`: a retry on another node would fail too.
             errors::status(Code::FailedPrecondition, &message, "PROVIDER_UNREACHABLE")

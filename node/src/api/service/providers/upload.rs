@@ -38,11 +38,12 @@ impl Api {
         let cloud = clouds::open(&sealer, state, provider, region)?;
         let images = cloud.images().ok_or_else(|| {
             format!(
-                "provider {name} takes no files; create the image there, then run `novacron provider map-image {name}`"
+                "provider {name} accepts no uploads; create the image there, then run \
+                 `novacron provider map-image {name}`"
             )
         })?;
         let disk = image.disk().ok_or_else(|| {
-            format!("image {} has no disk, and rented machines boot from nothing else", image.name)
+            format!("image {} has no disk, and rented machines boot only from disks", image.name)
         })?;
         let content = self.content(image, disk).await?;
         let uploaded = images.upload(image.name.as_str(), disk, content).await;

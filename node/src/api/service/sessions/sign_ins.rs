@@ -46,7 +46,7 @@ struct Waiting {
 fn refused(problem: Problem) -> Status {
     match problem {
         Problem::Provider(why) => {
-            let message = format!("the identity provider does not answer as expected: {why}");
+            let message = format!("the identity provider does not respond as expected: {why}");
             errors::status(Code::FailedPrecondition, &message, "ISSUER_UNREACHABLE")
         }
         Problem::Refused(why) => errors::unauthenticated(&why),
@@ -60,7 +60,7 @@ fn read_project(text: &str) -> Result<Option<Name>, Status> {
 }
 
 fn expired() -> Status {
-    errors::unauthenticated("this sign-in has expired, or was begun elsewhere; sign in again")
+    errors::unauthenticated("this sign-in has expired, or was started elsewhere; sign in again")
 }
 
 impl Api {
@@ -73,7 +73,7 @@ impl Api {
         let is_origin = reqwest::Url::parse(origin)
             .is_ok_and(|url| url.origin().ascii_serialization() == origin);
         if !is_origin || check_endpoint(origin).is_err() {
-            let why = "must be where the page is, such as https://n1:7400";
+            let why = "must be the page's origin, such as https://n1:7400";
             return Err(errors::rejected(convert::invalid("origin", why)));
         }
         let project = read_project(&message.project)?;

@@ -48,7 +48,7 @@ fn read_action(text: &str) -> Result<Action, Rejected> {
 fn chosen<'a>(seen: &'a Visible, message: &v1::ActOnVmsRequest) -> Result<Vec<&'a Vm>, Rejected> {
     let all = message.filter.is_empty() && message.query.is_empty();
     if all == message.vms.is_empty() {
-        return Err(invalid("vms", "name VMs, or give a filter or a query that they pass"));
+        return Err(invalid("vms", "name VMs, or give a filter or a query that matches them"));
     }
     if all {
         let named = |text: &String| match message.project.as_str() {

@@ -109,7 +109,7 @@ async fn look(local: &LocalHost, domain: &str) -> Result<Adoptable, Status> {
         }
     };
     let found = within(looked).await?;
-    found.ok_or_else(|| errors::rejected(not_found("domain that can be adopted,", domain)))
+    found.ok_or_else(|| errors::rejected(not_found("adoptable domain", domain)))
 }
 
 /// Sets a rented machine's price limit to its current price.
@@ -136,7 +136,7 @@ fn expect_whole(found: &Adoptable, accepts_losses: bool) -> Result<(), Rejected>
         return Ok(());
     }
     let message = format!(
-        "must be true, since the VM would not have all that {name} has: {}",
+        "must be true, since {name} would lose features: {}",
         found.lost.join("; ")
     );
     Rejected::unless_empty(vec![Violation::new("accept_losses", message)])

@@ -26,7 +26,7 @@ impl Api {
         }
         // Counting visits every VM, which may take long.
         let counted = tokio::task::spawn_blocking(move || list(&view, message));
-        counted.await.map_err(|_| Status::internal("the list broke off"))?
+        counted.await.map_err(|_| Status::internal("listing failed unexpectedly"))?
     }
 }
 

@@ -50,7 +50,7 @@ impl Api {
             plan.place();
             plan.rows
         });
-        let vms = planned.await.map_err(|_| Status::internal("the plan broke off"))?;
+        let vms = planned.await.map_err(|_| Status::internal("planning failed unexpectedly"))?;
         Ok(v1::PlanVmsResponse { vms, revision })
     }
 }

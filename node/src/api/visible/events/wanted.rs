@@ -46,7 +46,7 @@ impl<'a> Wanted<'a> {
             "" => 0,
             text => {
                 let instant = text.parse::<jiff::Timestamp>().map_err(|_| {
-                    invalid("since", "is no time; write it as in 2026-12-19T14:00:00Z")
+                    invalid("since", "is not a time; use the format 2026-12-19T14:00:00Z")
                 })?;
                 u64::try_from(instant.as_millisecond()).unwrap_or(0)
             }
@@ -55,7 +55,7 @@ impl<'a> Wanted<'a> {
         if let Some(kind) = request.kinds.iter().find(|kind| !is_known(kind)) {
             let kind: String = kind.chars().take(64).collect();
             let known = known_kinds().collect::<Vec<_>>().join(", ");
-            return Err(invalid("kinds", format!("{kind:?} is none; use {known}")));
+            return Err(invalid("kinds", format!("{kind:?} is not a kind; use {known}")));
         }
         Ok(Wanted {
             seen,
