@@ -76,8 +76,8 @@ impl Key {
 pub(crate) fn taken(machine: &str, key: &Key) -> String {
     let Key { cluster, vm, .. } = key;
     format!(
-        "machine {machine} is VM {vm} of NovaCron cluster {cluster}; if that is not so any more, remove its tags that begin with \
-         novacron-"
+        "machine {machine} is VM {vm} of NovaCron cluster {cluster}; if it no longer is, remove its tags that begin \
+         with novacron-"
     )
 }
 

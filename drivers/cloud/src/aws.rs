@@ -66,13 +66,13 @@ pub(crate) fn open(
     let refused = |why: &str| Err(DriverError::new(ErrorKind::Permanent, why));
     let is_name = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
     if region.is_empty() || !region.chars().all(is_name) {
-        return refused("region: AWS has none of this name; write it as eu-central-1");
+        return refused("region: AWS has no such region; use a name such as eu-central-1");
     }
     let endpoint = match endpoint {
         "" => None,
         text => match text.parse() {
             Ok(url) => Some(url),
-            Err(_) => return refused("endpoint: this is no URL; leave it out for AWS' own"),
+            Err(_) => return refused("endpoint: not a URL; omit it to use AWS's default"),
         },
     };
     let http = Http::new(Kind::Aws, region)?;
@@ -92,7 +92,7 @@ impl Aws {
             None => format!("https://{}.{}.amazonaws.com/", query.service, self.region).parse(),
         };
         let wrong = |why: &dyn std::fmt::Display| {
-            DriverError::new(ErrorKind::Permanent, format!("cannot write the request: {why}"))
+            DriverError::new(ErrorKind::Permanent, format!("cannot build the request: {why}"))
         };
         let url: Url = url.map_err(|error| wrong(&error))?;
         let at = Timestamp::try_from(self.http.now()).map_err(|error| wrong(&error))?;
@@ -116,7 +116,7 @@ impl Aws {
         let answer = self.send(query).await?;
         let text = String::from_utf8_lossy(&answer.body);
         quick_xml::de::from_str(&text).map_err(|error| {
-            let why = format!("{} cannot be read: {error}", query.action);
+            let why = format!("cannot parse the response to {}: {error}", query.action);
             answer.refusal(query.changes, &[], "", &why)
         })
     }
@@ -153,7 +153,7 @@ impl Aws {
     /// Returns each type's highest spot price across the zones.
     async fn spot_prices(&self, names: &[&str]) -> Result<BTreeMap<String, u64>, DriverError> {
         let now = Timestamp::try_from(self.http.now()).map_err(|error| {
-            DriverError::new(ErrorKind::Permanent, format!("the clock is off: {error}"))
+            DriverError::new(ErrorKind::Permanent, format!("the system time is invalid: {error}"))
         })?;
         let mut prices = BTreeMap::new();
         let take = |page: SpotPrices| {
@@ -238,7 +238,7 @@ impl Cloud for Aws {
             *self.unverified.lock().await = Some((until, refusal.clone()));
         }
         made?.instances_set.item.into_iter().next().map(Machine::from).ok_or_else(|| {
-            DriverError::new(ErrorKind::Ambiguous, "the answer to RunInstances names no machine")
+            DriverError::new(ErrorKind::Ambiguous, "the response to RunInstances contains no machine")
         })
     }
 
@@ -304,7 +304,7 @@ impl Cloud for Aws {
         let console: Console = self.ask(&query).await?;
         let text: String = console.output.unwrap_or_default().split_whitespace().collect();
         BASE64_STANDARD.decode(text).map_err(|error| {
-            DriverError::new(ErrorKind::Protocol, format!("{} is no base64: {error}", query.action))
+            DriverError::new(ErrorKind::Protocol, format!("{} returned invalid base64: {error}", query.action))
         })
     }
 

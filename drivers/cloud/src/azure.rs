@@ -91,7 +91,7 @@ pub(crate) fn open(
     region: &str,
 ) -> Result<Arc<dyn Cloud>, DriverError> {
     if region.is_empty() || !region.chars().all(|c| c.is_ascii_lowercase() || c.is_ascii_digit()) {
-        let why = "region: Azure has none of this name; write it as westeurope";
+        let why = "region: Azure has no such region; use a name such as westeurope";
         return Err(DriverError::new(ErrorKind::Permanent, why));
     }
     Ok(Arc::new(Azure {

@@ -46,7 +46,7 @@ pub async fn run(cloud: Arc<dyn Cloud>, terms: Terms<'_>) -> Result<(), Failure>
     let driver = drive(&cloud, terms.zone, cluster);
     let zone = Zone { cloud, terms, cluster, driver, spot: None };
     run_renting(&zone).await?;
-    let case = "a machine that was there is adopted, or refused";
+    let case = "an existing machine is adopted or refused";
     adopting::adopted(&zone).await.map_err(|problem| Failure { case, problem })
 }
 

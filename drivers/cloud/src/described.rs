@@ -73,6 +73,6 @@ fn is_one(value: &Value, kind: &str) -> bool {
 /// Asserts that every call of the description was made.
 pub(crate) fn check_all(model: &str, called: &[&str]) {
     for call in model.split("\n\n").skip(1).filter_map(|call| call.lines().next()) {
-        assert!(called.contains(&call), "nobody asks for {call}");
+        assert!(called.contains(&call), "the driver never calls {call}");
     }
 }

@@ -65,7 +65,7 @@ impl Google {
         self.session.pages(&request::zones(), take).await?;
         zones.sort_unstable();
         if zones.is_empty() {
-            let message = "region: Google has none of this name; write it as europe-west3";
+            let message = "region: Google has no such region; use a name such as europe-west3";
             return Err(DriverError::new(ErrorKind::Permanent, message));
         }
         Ok(zones)
@@ -77,7 +77,7 @@ impl Google {
         let take = |mut page: Everywhere| -> Result<Option<String>, DriverError> {
             let next = page.next_page_token.take();
             let here = page.of(&self.region).map_err(|zone| {
-                let message = format!("Google cannot say what there is in {zone} now");
+                let message = format!("Google cannot list the resources in {zone} right now");
                 DriverError::new(ErrorKind::Transient, message)
             })?;
             scopes.extend(here);

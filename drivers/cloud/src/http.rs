@@ -1,7 +1,7 @@
 //! The HTTP client for all clouds: rate limits, timeouts and error classification.
 //!
 //! ```text
-//!  Request ─► limit: rate limiter ─► breaker: circuit breaker ─► sent once ─► answer: error classification
+//!  Request ─► limit: rate limiter ─► breaker: circuit breaker ─► sent once ─► response: error classification
 //! ```
 //!
 //! `Http` never retries: only the caller knows whether that is safe. [`Login`] adds a token to requests.
@@ -108,7 +108,7 @@ impl Http {
         }
         let client = client.build().map_err(|error| {
             let why = answer::causes(&error);
-            let remedy = "install this machine's package of certificate authorities";
+            let remedy = "install the CA certificates package on this machine";
             let message = format!("cannot prepare connections to the cloud: {why}; {remedy}");
             DriverError::new(ErrorKind::Permanent, message)
         })?;
@@ -198,7 +198,7 @@ impl Http {
             built = built.header(CONTENT_LENGTH, "0");
         }
         built.build().map_err(|error| {
-            refused(format!("cannot write the request: {}", answer::causes(&error.without_url())))
+            refused(format!("cannot build the request: {}", answer::causes(&error.without_url())))
         })
     }
 
@@ -216,7 +216,7 @@ impl Http {
         while let Some(piece) = heard.chunk().await.map_err(lost)? {
             body.extend_from_slice(&piece);
             if body.len() > BODY_BYTES_MAX {
-                let why = format!("the cloud's answer has more than {BODY_BYTES_MAX} bytes");
+                let why = format!("the cloud's response has more than {BODY_BYTES_MAX} bytes");
                 return Err(answer::unclear(changes, why));
             }
         }

@@ -77,13 +77,13 @@ impl fmt::Display for Key {
 pub enum State {
     /// It is being created, started, stopped or modified: poll again.
     Changing,
-    /// Its guest is running.
+    /// The guest is running.
     Running,
     /// Its guest is off; its disks exist.
     Stopped,
     /// The cloud could not create it, or has lost it. It may cost money until it is deleted.
     Broken,
-    /// It is deleted. Clouds still list such machines for a while.
+    /// The machine is deleted. Clouds still list such machines for a while.
     Ended,
 }
 
@@ -98,7 +98,7 @@ pub struct Machine {
     pub key: Option<Key>,
     /// The zone that it is in.
     pub zone: String,
-    /// Its type. Empty for a leftover resource, such as a NIC.
+    /// The machine type. Empty for a leftover resource, such as a NIC.
     pub machine: String,
     /// Its state when it was read.
     pub state: State,

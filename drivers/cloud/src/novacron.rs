@@ -65,7 +65,7 @@ pub(crate) fn open(
 ) -> Result<Arc<dyn Cloud>, DriverError> {
     let project = if region.is_empty() { access::DEFAULT_PROJECT } else { region };
     let project = Name::new(project).map_err(|error| {
-        let message = format!("the region is a project of the other cluster, and {error}");
+        let message = format!("the region must be a project name of the other cluster: {error}");
         DriverError::new(ErrorKind::Permanent, message)
     })?;
     Ok(Arc::new(Peer {
@@ -121,8 +121,8 @@ impl Peer {
             return Ok(());
         }
         let message = format!(
-            "the credential opens no project {} in the other cluster; use the access file of that project, or name \
-             another one as the region",
+            "the credential has no access to project {} in the other cluster; use the access file of that project, \
+             or name another one as the region",
             self.project
         );
         Err(DriverError::new(ErrorKind::Auth, message))

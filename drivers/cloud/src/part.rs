@@ -11,7 +11,7 @@ pub(crate) async fn next(
     bytes: u64,
 ) -> Result<Vec<u8>, DriverError> {
     let cut = |why: &dyn Display| {
-        let message = format!("the disk cannot be read on: {why}; try again");
+        let message = format!("cannot read the rest of the disk: {why}; try again");
         DriverError::new(ErrorKind::Transient, message)
     };
     let mut part = Vec::new();

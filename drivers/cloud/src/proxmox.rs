@@ -33,6 +33,7 @@ use serde::Deserialize;
 use tokio::time::Instant;
 
 use self::{
+    answer::number,
     disk::{Config, option},
     guest::{Guest, given_up, is_ours, number_of, read_key},
     index::Index,
@@ -89,7 +90,7 @@ struct Member {
     #[serde(rename = "type")]
     kind: String,
     name: String,
-    #[serde(default, deserialize_with = "answer::number")]
+    #[serde(default, deserialize_with = "number")]
     local: u64,
 }
 
@@ -113,7 +114,7 @@ impl Proxmox {
         if missing.is_empty() {
             return Ok(());
         }
-        let message = format!("the API token lacks rights on {on}: {}", missing.join(", "));
+        let message = format!("the API token lacks privileges on {on}: {}", missing.join(", "));
         Err(DriverError::new(ErrorKind::Auth, message))
     }
 

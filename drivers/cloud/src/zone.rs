@@ -188,7 +188,7 @@ impl Driver for ZoneDriver {
     }
 
     async fn usage(&self, _: VmId) -> Result<Usage, DriverError> {
-        let message = "the cloud does not say what a guest uses; look at it in the guest";
+        let message = "the cloud does not report a guest's resource usage; check it inside the guest";
         Err(DriverError::new(ErrorKind::Permanent, message))
     }
 

@@ -209,7 +209,7 @@ impl Instance {
             .collect();
         if self.instance_lifecycle == "spot" {
             lost.push(
-                "the price of a spot machine: the one on demand counts, and AWS may end it".into(),
+                "spot price: the on-demand price is counted, and AWS may preempt the machine".into(),
             );
         }
         let group = self.tag_set.item.iter().find(|tag| tag.key == "aws:autoscaling:groupName");

@@ -42,9 +42,9 @@ pub(crate) fn read(text: &str, profile: &str) -> Result<Credentials, Problem> {
             Some(value) if value.chars().all(|c| c.is_ascii_graphic()) => {
                 fields.insert(name.to_owned(), Secret::new(value));
             }
-            Some(_) => return Err(problem(name, "has characters that no key has: copy it again")),
+            Some(_) => return Err(problem(name, "has invalid characters: copy it again")),
             None if needed && name == TOKEN => {
-                return Err(problem(name, "is missing, which a temporary access key needs"));
+                return Err(problem(name, "is missing: a temporary access key needs it"));
             }
             None if needed => {
                 return Err(problem(name, "is missing: create an access key for an IAM user"));
@@ -107,7 +107,7 @@ fn chosen(mut profiles: BTreeMap<String, Fields>, profile: &str) -> Result<Field
     }
     let names: Vec<String> = profiles.keys().cloned().collect();
     match profiles.pop_first() {
-        None => Err(problem(KEY, "is missing: give one of the files that AWS hands out")),
+        None => Err(problem(KEY, "is missing: use a credentials file or access key CSV from AWS")),
         Some((_, only)) if profile.is_empty() && names.len() == 1 => Ok(only),
         Some(_) => {
             let names = names.join(", ");
@@ -156,14 +156,14 @@ mod tests {
         check(file, "", "profile default is not in the file: choose one of a, b");
         check(file, "c", "profile c is not in the file: choose one of a, b");
         check(file, "a", "aws_secret_access_key is missing: create an access key for an IAM user");
-        check(file, "b", "aws_secret_access_key has characters that no key has: copy it again");
+        check(file, "b", "aws_secret_access_key has invalid characters: copy it again");
         let temporary = "AWS_ACCESS_KEY_ID=ASIA1\nAWS_SECRET_ACCESS_KEY=s";
-        check(temporary, "", "aws_session_token is missing, which a temporary access key needs");
+        check(temporary, "", "aws_session_token is missing: a temporary access key needs it");
         for other in ["", "hidden", "{\"hidden\": 1}"] {
             check(
                 other,
                 "",
-                "aws_access_key_id is missing: give one of the files that AWS hands out",
+                "aws_access_key_id is missing: use a credentials file or access key CSV from AWS",
             );
         }
         let cut = "Access key ID,Secret access key\n";

@@ -99,11 +99,11 @@ fn explained(query: &Query, code: &str, message: &str) -> String {
             // text.
             let named = message.split("perform: ").nth(1).and_then(|rest| rest.split(' ').next());
             let asked = format!("{}:{}", query.service, query.action);
-            format!("the right {} is missing", named.unwrap_or(&asked))
+            format!("the permission {} is missing", named.unwrap_or(&asked))
         }
         NO_SPOT_ROLE => "the account has no role for spot machines, and the credentials may not create it; run `aws iam create-service-linked-role --aws-service-name spot.amazonaws.com`".to_owned(),
         "VPCIdNotSpecified" | "DefaultVpcDoesNotExist" | "MissingInput" => {
-            "the region, or the zone, has no default network; make one in the VPC console"
+            "the region, or the zone, has no default network; create one in the VPC console"
                 .to_owned()
         }
         "InvalidAMIID.NotFound" | "InvalidAMIID.Malformed" | "InvalidAMIID.Unavailable" => {

@@ -331,7 +331,7 @@ fn refusals_map_to_error_kinds() {
         "UnauthorizedOperation",
         denied,
         ErrorKind::Permanent,
-        "the right ec2:CreateTags is",
+        "the permission ec2:CreateTags is",
     );
     let old = "You are not authorized to perform this operation.";
     check(
@@ -340,10 +340,10 @@ fn refusals_map_to_error_kinds() {
         "UnauthorizedOperation",
         old,
         ErrorKind::Permanent,
-        "the right ec2:StartInstances is",
+        "the permission ec2:StartInstances is",
     );
     // Without this permission the driver can do nothing, so it is `Auth`.
     let list = query::instances();
-    let part = "the right ec2:DescribeInstances is";
+    let part = "the permission ec2:DescribeInstances is";
     check(&list, 403, "UnauthorizedOperation", old, ErrorKind::Auth, part);
 }

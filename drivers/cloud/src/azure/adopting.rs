@@ -126,7 +126,7 @@ async fn left_of(session: &Session, card: &Attached) -> Result<Vec<String>, Driv
         format!("public address {name}: it stays, and costs money after the VM is deleted")
     });
     let card =
-        stays.then(|| format!("network card {}: it stays after the VM is deleted", last(&card.id)));
+        stays.then(|| format!("NIC {}: it stays after the VM is deleted", last(&card.id)));
     Ok(card.into_iter().chain(public).collect())
 }
 
@@ -140,7 +140,7 @@ fn examined(machine: &Resource<Details>, locks: &[Lock]) -> Examined {
     for Lock { name, properties } in locks {
         match properties.level.as_str() {
             "ReadOnly" => obstacles.push(format!(
-                "lock {name} keeps everybody from changing it; remove the lock in Azure first"
+                "lock {name} prevents changes to it; remove the lock in Azure first"
             )),
             _ => lost.push(format!(
                 "lock {name} in Azure: it stays; remove it there before you delete the VM"

@@ -83,7 +83,7 @@ impl Fault {
         let right = self.message.split("perform action '").nth(1);
         match (self.code.as_str(), right.and_then(|rest| rest.split('\'').next())) {
             ("AuthorizationFailed" | "LinkedAuthorizationFailed", Some(right)) => {
-                format!("the service principal lacks the right {right}")
+                format!("the service principal lacks the permission {right}")
             }
             ("ImageNotFound" | "PlatformImageNotFound", _) => {
                 format!("{}; map the image to one that the region has", self.message)
@@ -96,7 +96,7 @@ impl Fault {
     pub(super) fn error(&self) -> DriverError {
         let known = CODES.iter().find(|(code, _)| *code == self.meant());
         let kind = known.map_or(ErrorKind::Permanent, |(_, kind)| *kind);
-        DriverError::new(kind, format!("the cloud answers {}: {}", self.code, self.explained()))
+        DriverError::new(kind, format!("the cloud returned {}: {}", self.code, self.explained()))
     }
 }
 
@@ -128,7 +128,7 @@ pub(super) fn accepted(answer: Answer, changes: bool) -> Result<Answer, DriverEr
 
 /// Parses a JSON response.
 pub(super) fn parse<T: DeserializeOwned>(answer: &Answer) -> Result<T, DriverError> {
-    let unclear = |error| answer.refusal(false, &[], "", &format!("what cannot be read ({error})"));
+    let unclear = |error| answer.refusal(false, &[], "", &format!("invalid response ({error})"));
     serde_json::from_slice(&answer.body).map_err(unclear)
 }
 
@@ -157,7 +157,7 @@ mod tests {
         let quota = "Operation could not be completed as it results in exceeding approved Total Regional Cores quota.";
         let right = "The client 'x' does not have authorization to perform action 'Microsoft.Compute/virtualMachines/write' over scope '/'";
         let denied = ("AuthorizationFailed", right);
-        let named = "lacks the right Microsoft.Compute/virtualMachines/write";
+        let named = "lacks the permission Microsoft.Compute/virtualMachines/write";
         check(409, true, ("SkuNotAvailable", "Try another."), ErrorKind::Capacity, "Try another");
         check(409, true, ("AllocationFailed", "Full."), ErrorKind::Capacity, "Full");
         check(409, true, ("OperationNotAllowed", quota), ErrorKind::Quota, "quota");

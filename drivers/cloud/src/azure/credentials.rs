@@ -60,7 +60,7 @@ pub(crate) fn read(text: &str, profile: &str) -> Result<Credentials, Problem> {
     for name in ["tenantId", GROUP, SUBNET] {
         if fields.get(name).is_some_and(|value| !value.chars().all(is_plain)) {
             return Err(Problem(format!(
-                "{name} has characters that it cannot have: copy it again"
+                "{name} has invalid characters: copy it again"
             )));
         }
     }

@@ -64,7 +64,7 @@ pub(super) fn issued(answer: &Answer) -> Result<(Duration, Secret), DriverError>
         let why = refusal.error_description.lines().next().unwrap_or_default().to_owned();
         let message = format!(
             "Microsoft Entra ID refuses the service principal: {why}; a new password takes some minutes to work. If it is refused for \
-             longer, `az ad sp credential reset --id APP_ID` makes another one"
+             longer, `az ad sp credential reset --id APP_ID` creates a new one"
         );
         let kind = match answer.status {
             400..=404 => ErrorKind::Auth,

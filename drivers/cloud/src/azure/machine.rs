@@ -99,7 +99,7 @@ impl<P> Resource<P> {
             zone: self.zone(),
             machine: String::new(),
             state: State::Broken,
-            fault: Some(Reason::new(Cause::Other, "the machine is gone, and this is left of it")),
+            fault: Some(Reason::new(Cause::Other, "leftover resource of a deleted machine")),
             addresses: Vec::new(),
             taken_back: false,
             token: None,

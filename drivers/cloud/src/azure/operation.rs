@@ -51,7 +51,7 @@ impl Session {
         patience: Duration,
     ) -> Result<Answer, DriverError> {
         self.last(answer, patience).await?.ok_or_else(|| {
-            let message = format!("Azure is not done after {patience:?}; try again later");
+            let message = format!("Azure's operation has not finished after {patience:?}; try again later");
             DriverError::new(ErrorKind::Transient, message)
         })
     }

@@ -130,7 +130,7 @@ fn unused_key(secret: &str, key: &Key) -> Result<String, DriverError> {
     let seed = hmac::Key::new(hmac::HMAC_SHA256, secret.as_bytes());
     let seed = hmac::sign(&seed, key.to_string().as_bytes());
     let pair = Ed25519KeyPair::from_seed_unchecked(seed.as_ref()).map_err(|error| {
-        DriverError::new(ErrorKind::Permanent, format!("cannot make an SSH key: {error}"))
+        DriverError::new(ErrorKind::Permanent, format!("cannot generate an SSH key: {error}"))
     })?;
     let mut wire = Vec::new();
     for part in [KIND.as_bytes(), pair.public_key().as_ref()] {

@@ -116,7 +116,7 @@ impl Session {
             let Some(next) = page.next.filter(|next| !next.is_empty()) else { return Ok(all) };
             path = path_of(&next)?;
         }
-        Err(DriverError::new(ErrorKind::Protocol, format!("the answers to {name} do not end")))
+        Err(DriverError::new(ErrorKind::Protocol, format!("the response to {name} has too many pages")))
     }
 
     /// Gets a signed URL, without a token.
@@ -145,7 +145,8 @@ impl Session {
         match answer.status {
             ..300 => Ok(()),
             403 | 404 => {
-                let why = "Azure takes no more of the disk: another upload of it has begun, or this one took too long";
+                let why = "Azure refused a write to the disk: another upload of it has begun, or \
+                    this one took too long";
                 Err(DriverError::new(ErrorKind::Conflict, why))
             }
             // The storage service's errors are XML, and are not parsed.
@@ -209,7 +210,7 @@ impl Session {
 /// endpoint.
 pub(super) fn path_of(link: &str) -> Result<String, DriverError> {
     let url = Url::parse(link).map_err(|_| {
-        DriverError::new(ErrorKind::Protocol, "the cloud has sent a link that is no URL")
+        DriverError::new(ErrorKind::Protocol, "the cloud returned a link that is not a URL")
     })?;
     Ok(format!("{}?{}", url.path(), url.query().unwrap_or_default()))
 }

@@ -65,7 +65,7 @@ pub(super) async fn prices(
         };
         path = super::session::path_of(&next)?;
     }
-    Err(DriverError::new(ErrorKind::Protocol, "the list of Azure's prices does not end"))
+    Err(DriverError::new(ErrorKind::Protocol, "Azure's price list has too many pages"))
 }
 
 /// Turns a request into one for a spot machine. On preemption Azure deallocates the machine, so the driver can see that

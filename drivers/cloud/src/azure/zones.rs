@@ -27,7 +27,7 @@ impl Azure {
         let locations: Vec<Location> = self.session.list("list-locations", path).await?;
         let here = locations.into_iter().find(|it| it.name == self.region).ok_or_else(|| {
             let why =
-                "region: the subscription has none of this name; see `az account list-locations`";
+                "region: the subscription has no such region; see `az account list-locations`";
             DriverError::new(ErrorKind::Permanent, why)
         })?;
         let zones = here.availability_zone_mappings.iter();

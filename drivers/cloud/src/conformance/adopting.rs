@@ -21,7 +21,7 @@ pub(super) async fn adopted(zone: &Zone<'_>) -> Result<(), String> {
     let Some(called) = zone.terms.legacy else {
         return match driver.adoptable("none").await {
             Err(error) if lacks == (error.kind == ErrorKind::Permanent) => Ok(()),
-            found => Err(format!("it lacks the capability: {lacks}, and answers {found:?}")),
+            found => Err(format!("capability missing: {lacks}, but the result is {found:?}")),
         };
     };
     let found = driver.adoptable(called).await.map_err(told)?;
@@ -40,11 +40,11 @@ pub(super) async fn adopted(zone: &Zone<'_>) -> Result<(), String> {
         return Err(format!("it was {:?}, and is {seen:?}", found.desired));
     }
     if zone.billed().await.map_err(told)? != before {
-        return Err("other machines cost money than before".to_owned());
+        return Err("adoption changed the set of billed machines".to_owned());
     }
     let orphans = other.orphans(&BTreeSet::new()).await.map_err(told)?;
     if orphans.iter().any(|orphan| drivers::owner::is_orphan_id(&orphan.id)) {
-        return Err(format!("it would be deleted without a person: {orphans:?}"));
+        return Err(format!("it would be deleted automatically: {orphans:?}"));
     }
     refused(zone, called, &found).await?;
     other.release(order.vm, order.fence).await.map_err(told)?;
@@ -76,12 +76,12 @@ async fn refused(zone: &Zone<'_>, called: &str, found: &Adoptable) -> Result<(),
     let theirs = zone.another_cluster();
     let why = theirs.adoptable(called).await.map_err(told)?.obstacles;
     if !why.iter().any(|why| why.contains(&cluster)) {
-        return Err(format!("another cluster is not told whose it is: {why:?}"));
+        return Err(format!("the obstacles for another cluster do not name the owner: {why:?}"));
     }
     match theirs.prepare(&taking_over(zone, found, Fence::new(1, 3))).await {
         Err(error) if error.kind == ErrorKind::Permanent && error.message.contains(&cluster) => {
             Ok(())
         }
-        answer => Err(format!("another cluster may take it too: {answer:?}")),
+        answer => Err(format!("another cluster was not refused: {answer:?}")),
     }
 }

@@ -59,12 +59,12 @@ impl Details {
         let protected = self.deletion_protection;
         if protected {
             let both =
-                "the protection at Google: it stays; remove it there before you delete the VM";
+                "deletion protection at Google: it stays; remove it there before you delete the VM";
             lost.push(both.to_owned());
         }
         if self.scheduling.is_spot() {
             let price =
-                "the price of a spot machine: the one on demand counts, and Google may stop it";
+                "spot price: the on-demand price is counted, and Google may stop the machine";
             lost.push(price.to_owned());
         }
         Examined { disk_mib: gib.saturating_mul(1024), protected, lost, obstacles: Vec::new() }

@@ -17,7 +17,7 @@ const REMEDY: &str = "create a JSON key for a service account: in Google's conso
 pub(crate) fn read(text: &str, _: &str) -> Result<Credentials, Problem> {
     // The parser's own message may show a value.
     let file: Map<String, Value> = serde_json::from_str(text)
-        .map_err(|_| Problem(format!("the file is no JSON key: {REMEDY}")))?;
+        .map_err(|_| Problem(format!("the file is not a JSON key: {REMEDY}")))?;
     let field = |name: &str| file.get(name).and_then(Value::as_str).unwrap_or_default();
     if field("type") != "service_account" {
         return Err(Problem(format!("type is not `service_account`: {REMEDY}")));
@@ -38,7 +38,7 @@ pub(crate) fn read(text: &str, _: &str) -> Result<Credentials, Problem> {
     if !field(PROJECT).chars().all(is_id) {
         return Err(problem(
             PROJECT,
-            "has characters that no project's id has: download the key again",
+            "has invalid characters: download the key again",
         ));
     }
     if token::key_pair(field(KEY)).is_none() {
@@ -86,7 +86,7 @@ mod tests {
         check(json!({ "private_key": "hunter2" }), Err("private_key is damaged"));
         for other in ["", "hunter2", "[\"hunter2\"]"] {
             let Problem(problem) = read(other, "").unwrap_err();
-            assert!(problem.contains("no JSON key") && !problem.contains("hunter2"), "{problem}");
+            assert!(problem.contains("not a JSON key") && !problem.contains("hunter2"), "{problem}");
         }
     }
 }

@@ -130,7 +130,7 @@ pub(super) fn image(id: &str) -> Result<Call, DriverError> {
     };
     if !path.split('/').all(is_part) {
         let message = format!(
-            "{id} is no image of Google: map the image to one like projects/debian-cloud/global/images/NAME"
+            "{id} is not a Google image: map the image to one like projects/debian-cloud/global/images/NAME"
         );
         return Err(DriverError::new(ErrorKind::Permanent, message));
     }

@@ -70,7 +70,7 @@ impl Session {
             return Err(refusal::refused(call, &answer));
         }
         serde_json::from_slice(&answer.body).map_err(|error| {
-            let why = format!("{} cannot be read: {error}", call.name);
+            let why = format!("cannot parse the response to {}: {error}", call.name);
             answer.refusal(changes, &[], "", &why)
         })
     }
@@ -97,7 +97,7 @@ impl Session {
             false => Url::parse_with_params(&url, &call.query),
         };
         url.map(String::from).map_err(|_| {
-            let message = "endpoint: this is no URL; leave it out for Google's own";
+            let message = "endpoint: not a URL; omit it to use Google's default";
             DriverError::new(ErrorKind::Permanent, message)
         })
     }
@@ -113,7 +113,7 @@ impl Session {
             let Some(token) = next.filter(|token| !token.is_empty()) else { return Ok(()) };
             next = take(self.ask(&call.clone().with("pageToken", token)).await?)?;
         }
-        let message = format!("Google's answers to {} do not end", call.name);
+        let message = format!("Google's response to {} has too many pages", call.name);
         Err(DriverError::new(ErrorKind::Protocol, message))
     }
 

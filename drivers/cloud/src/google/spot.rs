@@ -76,7 +76,7 @@ pub(super) async fn prices(
                 prices.insert(machine, price);
             }
             Err(error) => {
-                tracing::warn!(region, machine, %error, "spot machines of this type and dearer ones cannot be rented");
+                tracing::warn!(region, machine, %error, "cannot rent spot machines of this or costlier types");
                 break;
             }
         }

@@ -57,13 +57,13 @@ pub(super) fn failed(error: Option<Refusal>) -> DriverError {
     let Refusal { code, message } = error.unwrap_or_default();
     let known = CODES.iter().find(|(known, _)| *known == code);
     let kind = known.map_or(ErrorKind::Transient, |(_, kind)| *kind);
-    DriverError::new(kind, format!("the cloud has failed with {code}: {message}"))
+    DriverError::new(kind, format!("the cloud's action failed with {code}: {message}"))
 }
 
 /// Parses a JSON response.
 pub(super) fn parse<T: DeserializeOwned>(answer: &Answer, changes: bool) -> Result<T, DriverError> {
     let unclear =
-        |error| answer.refusal(changes, &[], "", &format!("what cannot be read ({error})"));
+        |error| answer.refusal(changes, &[], "", &format!("invalid response ({error})"));
     serde_json::from_slice(&answer.body).map_err(unclear)
 }
 

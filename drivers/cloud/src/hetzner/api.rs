@@ -118,7 +118,7 @@ impl Api {
                 None => return Ok(all),
             }
         }
-        let message = format!("Hetzner's answers to {name} do not end");
+        let message = format!("Hetzner's response to {name} has too many pages");
         Err(DriverError::new(ErrorKind::Protocol, message))
     }
 

@@ -46,7 +46,7 @@ pub(crate) fn read(text: &str, profile: &str) -> Result<Credentials, Problem> {
         return Err(Problem(format!("token is missing: {REMEDY}")));
     }
     if !token.chars().all(|c| c.is_ascii_alphanumeric() || matches!(c, '-' | '_' | '.')) {
-        return Err(Problem("token has characters that no token has: copy it again".to_owned()));
+        return Err(Problem("token has invalid characters: copy it again".to_owned()));
     }
     let fields = BTreeMap::from([(TOKEN.to_owned(), Secret::new(token))]);
     Ok(Credentials { endpoint, region: None, fields })
@@ -145,7 +145,7 @@ token_command = "pass hetzner"
         for text in ["", "# t\n", "AWS_TOKEN=hidden"] {
             check(text, "", &missing);
         }
-        check("hidden text", "", "token has characters that no token has: copy it again");
+        check("hidden text", "", "token has invalid characters: copy it again");
         let names = "choose one of home, work, vault";
         check(FILE, "x", &format!("context x is not in the file: {names}"));
         let none_active = FILE.replace("active_context", "other");

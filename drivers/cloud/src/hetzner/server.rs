@@ -93,7 +93,7 @@ impl Server {
         let volumes = volumes.map(|id| format!("volume {id}: it stays after the VM is deleted"));
         let protected = self.protection.delete;
         let both =
-            || "the protection at Hetzner: it stays; remove it there before you delete the VM";
+            || "deletion protection at Hetzner: it stays; remove it there before you delete the VM";
         let lost = volumes.chain(protected.then(|| both().to_owned())).collect();
         Examined { disk_mib: self.disk_mib(), protected, lost, obstacles: Vec::new() }
     }

@@ -223,7 +223,7 @@ async fn every_request_agrees_with_the_vendors_description() {
         called.push(call);
     }
     for call in MODEL.split("\n\n").skip(1).filter_map(|call| call.lines().next()) {
-        assert!(called.contains(&call), "nobody asks for {call}");
+        assert!(called.contains(&call), "the driver never calls {call}");
     }
 }
 

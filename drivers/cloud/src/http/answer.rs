@@ -34,7 +34,7 @@ pub(crate) struct Answer {
 /// Omits headers and body, which may hold a token.
 impl fmt::Debug for Answer {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "Answer({})", self.status)
+        write!(f, "Response({})", self.status)
     }
 }
 
@@ -54,12 +54,12 @@ impl Answer {
         let kind = known.map_or_else(|| self.kind(request_changes, is_own), |(_, kind)| *kind);
         let said = match (code, message) {
             ("", "") if matches!(self.status, 404 | 410) => format!(
-                "something before the cloud's API answers {}; if that lasts, check the provider's endpoint",
+                "a proxy in front of the cloud's API returned {}; if that persists, check the provider's endpoint",
                 self.status
             ),
-            ("", "") => format!("the cloud answers {}", self.status),
-            (said, "") | ("", said) => format!("the cloud answers {}: {said}", self.status),
-            (code, message) => format!("the cloud answers {code}: {message}"),
+            ("", "") => format!("the cloud returned {}", self.status),
+            (said, "") | ("", said) => format!("the cloud returned {}: {said}", self.status),
+            (code, message) => format!("the cloud returned {code}: {message}"),
         };
         if kind == ErrorKind::Auth {
             return DriverError::new(kind, format!("{said}; {}", self.remedy(&said)));
@@ -95,14 +95,14 @@ impl Answer {
     /// Turns throttling, server errors and HTML pages into errors, the same way for all providers.
     pub(super) fn judge(self, changes: bool) -> Result<Answer, DriverError> {
         if self.status == 429 || self.has_code(|code| THROTTLED.contains(&code)) {
-            let why = "the cloud wants fewer requests; it is asked again later";
+            let why = "the cloud is throttling requests; retrying later";
             return Err(DriverError::new(ErrorKind::Throttled, why));
         }
         if self.status >= 500 && !self.has_code(|code| code.starts_with(FULL)) {
-            return Err(unclear(changes, format!("the cloud answers {}", self.status)));
+            return Err(unclear(changes, format!("the cloud returned {}", self.status)));
         }
         if self.status < 300 && self.is_page() {
-            let why = "a web page answers in the cloud's place; check the provider's endpoint";
+            let why = "the endpoint returned a web page, not an API response; check the provider's endpoint";
             return Err(unclear(changes, why));
         }
         Ok(self)
@@ -150,10 +150,10 @@ pub(super) fn lost(error: reqwest::Error, changes: bool) -> DriverError {
     let error = error.without_url();
     let why = causes(&error);
     if !error.is_connect() {
-        return unclear(changes, format!("the cloud's answer did not come: {why}"));
+        return unclear(changes, format!("no complete response from the cloud: {why}"));
     }
     let remedy = if why.contains("certificate") {
-        "; if the cloud has an authority of its own, add that to those this machine trusts"
+        "; if the cloud has its own CA, add it to this machine's trusted certificates"
     } else {
         ""
     };

@@ -55,7 +55,7 @@ impl Breaker {
             return Ok(());
         }
         let why = format!(
-            "the cloud has not answered {FAILURES_MAX} requests in a row; it is asked again in {} s",
+            "the cloud has not responded to {FAILURES_MAX} requests in a row; retrying in {} s",
             left.as_secs() + 1
         );
         Err(DriverError::new(ErrorKind::Transient, why))
@@ -67,7 +67,7 @@ impl Breaker {
         let (cloud, region) = (self.kind.as_str(), &self.region);
         if has_answered {
             if std::mem::take(&mut *state).open.is_some() {
-                tracing::info!(cloud, region, "the cloud answers again");
+                tracing::info!(cloud, region, "the cloud is reachable again");
             }
             return;
         }
@@ -78,7 +78,7 @@ impl Breaker {
             tracing::warn!(
                 cloud,
                 region,
-                "the cloud does not answer; it is left alone and asked every 30 s"
+                "the cloud is unreachable; sending only one trial request every 30 s"
             );
         }
     }

@@ -58,7 +58,7 @@ pub(super) fn off(ahead_s: i64) -> Option<String> {
     let apart_s = ahead_s.unsigned_abs();
     let side = if ahead_s > 0 { "behind" } else { "ahead of" };
     (apart_s > APART_S_MAX).then(|| {
-        format!("this node's clock is {apart_s} s {side} the cloud's: set it right, and keep it so with NTP")
+        format!("this node's clock is {apart_s} s {side} the cloud's: correct it, and keep it in sync with NTP")
     })
 }
 
@@ -66,5 +66,5 @@ pub(super) fn off(ahead_s: i64) -> Option<String> {
 /// time was wrong by `corrected_s`. The next request uses the corrected time.
 pub(super) fn refused_for(status: u16, corrected_s: i64) -> Option<String> {
     let off = off(corrected_s).filter(|_| matches!(status, 400 | 401 | 403))?;
-    Some(format!("the cloud answers {status}; {off}"))
+    Some(format!("the cloud returned {status}; {off}"))
 }

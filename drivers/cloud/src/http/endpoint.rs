@@ -19,15 +19,15 @@ const LOCALHOST: &str = "localhost";
 pub fn check_endpoint(url: &str) -> Result<(), Problem> {
     let refused = |why: &str| Err(Problem(format!("endpoint: {why}")));
     let Ok(parsed) = Url::parse(url) else {
-        return refused("this is no URL; write it as https://HOST/PATH");
+        return refused("not a URL; write it as https://HOST/PATH");
     };
     if !parsed.username().is_empty() || parsed.password().is_some() {
-        return refused("it has a user or a password in it; put them into the credentials");
+        return refused("it contains a user or a password; put them into the credentials");
     }
     let host = parsed.host_str().unwrap_or_default();
     let address = host.trim_matches(['[', ']']).parse::<IpAddr>().ok();
     if address.is_some_and(is_refused) {
-        return refused("no API of a cloud has a link-local address; name the API's own");
+        return refused("link-local addresses are not allowed; use the address of the cloud's API");
     }
     let is_here = host == LOCALHOST || address.is_some_and(is_loopback);
     match parsed.scheme() {
@@ -70,7 +70,7 @@ impl Resolve for Resolver {
                 found.filter(|address| may_lead(name, address.ip())).collect();
             if kept.is_empty() {
                 return Err(
-                    format!("{name} leads to no address that a cloud's API can have").into()
+                    format!("{name} resolves to no address that is allowed for a cloud's API").into()
                 );
             }
             Ok(Box::new(kept.into_iter()) as Addrs)
@@ -130,9 +130,9 @@ mod tests {
             ("http://localhost@cloud.example/", "user"),
             ("ftp://cloud.example/", "https://"),
             ("file:///etc/passwd", "https://"),
-            ("cloud.example", "no URL"),
-            ("https://", "no URL"),
-            ("", "no URL"),
+            ("cloud.example", "not a URL"),
+            ("https://", "not a URL"),
+            ("", "not a URL"),
         ] {
             check(url, Some(problem));
         }

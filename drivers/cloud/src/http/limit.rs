@@ -55,7 +55,7 @@ impl Limit {
             Some(place)
         };
         timeout_at(until, turn).await.ok().flatten().ok_or_else(|| {
-            let why = "the cloud takes no more requests at present; it is asked again later";
+            let why = "the request limit for this cloud is reached; retrying later";
             DriverError::new(ErrorKind::Throttled, why)
         })
     }
@@ -141,7 +141,7 @@ mod tests {
 
         limit.heard(true, Some(Duration::from_secs(4)));
         let (turns, took) = served(&limit, 11).await;
-        assert!(turns == 11 && is_about(took, 4.0 + 11.0 / 5.0), "left alone, then 5: {took:?}");
+        assert!(turns == 11 && is_about(took, 4.0 + 11.0 / 5.0), "a delay, then 5 a second: {took:?}");
 
         (0..10).for_each(|_| limit.heard(false, None));
         let (_, took) = served(&limit, 10).await;
@@ -149,7 +149,7 @@ mod tests {
 
         limit.heard(true, Some(Duration::from_secs(60)));
         let (turns, took) = served(&limit, 1).await;
-        assert!(turns == 0 && took.is_zero(), "nobody waits for longer than it may: {took:?}");
+        assert!(turns == 0 && took.is_zero(), "a wait beyond the timeout fails at once: {took:?}");
         tokio::time::advance(Duration::from_secs(60)).await;
         assert_eq!(served(&limit, 1).await.0, 1);
     }

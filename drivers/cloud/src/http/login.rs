@@ -68,7 +68,7 @@ impl<T> Login<T> {
     {
         let in_time = |token: &T| {
             if deadline.is_some_and(|deadline| Instant::now() > deadline) {
-                let message = "the cloud was slow to give what a change needs; it is asked for the change again";
+                let message = "the login or lookups before a change took too long; retrying the change";
                 return Err(DriverError::new(ErrorKind::Transient, message));
             }
             request(token)

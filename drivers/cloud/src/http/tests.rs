@@ -130,12 +130,12 @@ async fn responses_map_to_error_kinds() {
         ("429", says("429 Too Many Requests", ""), "", both(Throttled)),
         ("503 for the rate", says("503 Service Unavailable", slower), "", both(Throttled)),
         (
-            "500 for want of room",
+            "500 for lack of capacity",
             says("500 Internal Server Error", full),
             "InsufficientCores",
             both(Capacity),
         ),
-        ("500 for an unknown want", says("500 Internal Server Error", full), "", unclear),
+        ("500 with an unknown capacity code", says("500 Internal Server Error", full), "", unclear),
         (
             "a name like a code",
             says("400 Bad Request", r#"{"message": "no \"Throttling\""}"#),
@@ -143,7 +143,7 @@ async fn responses_map_to_error_kinds() {
             both(Permanent),
         ),
         ("404", says("404 Not Found", "{}"), "ResourceNotFound", both(NotFound)),
-        ("404 without the API's own words", says("404 Not Found", "no route"), "", unclear),
+        ("404 without an API error", says("404 Not Found", "no route"), "", unclear),
         ("409", says("409 Conflict", "{}"), "", both(Conflict)),
         ("423", says("423 Locked", "{}"), "", both(Conflict)),
         ("422", says("422 Unprocessable", "{}"), "", both(Permanent)),

@@ -60,7 +60,7 @@ pub(super) fn connect(credentials: &Credentials, endpoint: &str) -> Result<Clien
         traceparent: None,
     };
     Client::new(options).map_err(|error| {
-        let message = format!("the other cluster's access cannot be used: {error}");
+        let message = format!("cannot use the other cluster's access file: {error}");
         DriverError::new(ErrorKind::Permanent, message)
     })
 }

@@ -25,12 +25,12 @@ fn examined(spec: &v1::VmSpec) -> Examined {
     if !spec.disks.is_empty() {
         let count = spec.disks.len();
         lost.push(format!(
-            "its further disks ({count}): they stay, are not shown, and are deleted with the VM"
+            "its additional disks ({count}): they stay, are not shown, and are deleted with the VM"
         ));
     }
     let protected = spec.deletion_protection;
     if protected {
-        let both = "the protection in the other cluster: it stays; remove it there before you delete the VM";
+        let both = "deletion protection in the other cluster: it stays; remove it there before you delete the VM";
         lost.push(both.to_owned());
     }
     let ours = [Key::CLUSTER, Key::VM, Key::FENCE];

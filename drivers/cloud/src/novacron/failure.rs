@@ -74,7 +74,7 @@ fn remedy(kind: ErrorKind, message: &str) -> &'static str {
     } else if TIME.iter().any(|time| message.contains(time)) {
         "; set the clock of this node and those of the other cluster's nodes"
     } else if message.contains(CERTIFICATE) {
-        "; the access file is of another cluster, or the address is"
+        "; the access file or the address belongs to another cluster"
     } else {
         "; use an access file that `novacron credential create NAME --role operator --project PROJECT --access-out FILE` \
          has written there"

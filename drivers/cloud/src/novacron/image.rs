@@ -126,7 +126,7 @@ impl Peer {
             }
             (holder, offset) = (taken.holder, offset + length);
         }
-        let message = "the other cluster does not say that it has the whole disk; try again";
+        let message = "the other cluster did not confirm that it has the whole disk; try again";
         Err(DriverError::new(ErrorKind::Protocol, message))
     }
 }

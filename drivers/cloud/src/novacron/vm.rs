@@ -38,7 +38,7 @@ pub(super) fn spec(wanted: &Wanted) -> Result<v1::VmSpec, DriverError> {
 /// Parses a machine type such as `2x4096`.
 pub(super) fn size(machine: &str) -> Result<Size, DriverError> {
     Size::named(machine).ok_or_else(|| {
-        let message = format!("{machine:?} is no machine type; use vCPUs and MiB, as in 2x4096");
+        let message = format!("{machine:?} is not a machine type; use vCPUs and MiB, as in 2x4096");
         DriverError::new(ErrorKind::Permanent, message)
     })
 }
@@ -150,7 +150,7 @@ mod tests {
                 disk_mib: 0,
             };
             let clone = v1::Vm { name: "copy".to_owned(), ..vm.clone() };
-            assert_eq!(machine(clone, false).key, None, "it is a person's");
+            assert_eq!(machine(clone, false).key, None, "a user's copy is foreign");
             assert_eq!(machine(vm, false), expected);
         }
     }

@@ -46,7 +46,7 @@ pub(super) fn accepted(answer: Answer, changes: bool) -> Result<Answer, DriverEr
 /// Parses a JSON response.
 pub(super) fn parse<T: DeserializeOwned>(answer: &Answer, changes: bool) -> Result<T, DriverError> {
     let unclear =
-        |error| answer.refusal(changes, &[], "", &format!("what cannot be read ({error})"));
+        |error| answer.refusal(changes, &[], "", &format!("invalid response ({error})"));
     serde_json::from_slice(&answer.body).map_err(unclear)
 }
 

@@ -86,7 +86,7 @@ impl Session {
             again.items.extend(all);
             return Ok(again.items);
         }
-        Err(DriverError::new(ErrorKind::Protocol, format!("nova's answers to {name} do not end")))
+        Err(DriverError::new(ErrorKind::Protocol, format!("nova's response to {name} has too many pages")))
     }
 
     /// Runs an action on a server.

@@ -113,7 +113,7 @@ fn check(found: &Found) -> Result<(), Problem> {
         if !has("application_credential_id") && !has_user {
             return problem(
                 "application_credential_id",
-                "is missing: a name alone does not tell whose it is",
+                "is missing: a name alone does not identify the user",
             );
         }
         return Ok(());

@@ -140,7 +140,8 @@ impl OpenStack {
         let call = change("upload-image", Method::PUT, format!("/images/{id}/file"), None);
         let answer = self.session.upload(&call, Upload::new(content, disk.size_bytes)).await?;
         if answer.status == 413 {
-            let message = "the cloud takes no image of this size, or the project's quota for images is reached; ask its operator for more";
+            let message = "the image is too large for the cloud, or the project's quota for images \
+                is reached; ask its operator for more";
             return Err(DriverError::new(ErrorKind::Quota, message));
         }
         answer::accepted(answer, true).map(drop)

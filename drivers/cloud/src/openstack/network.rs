@@ -35,7 +35,7 @@ pub(super) async fn choose(session: &Session, wanted: &str) -> Result<Value, Dri
         return Ok(json!([{ "uuid": only.id }]));
     }
     let message = format!(
-        "the project has {} networks {wanted}; {REMEDY}, by its id if need be",
+        "the project has {} networks named {wanted}; {REMEDY}, by its id if need be",
         found.len()
     );
     Err(DriverError::new(ErrorKind::Permanent, message))

@@ -85,7 +85,7 @@ impl Session {
         match answer.status {
             401 => return Err(self.explain().await),
             300 | 404 => {
-                let message = "auth_url does not lead to version 3 of Keystone: see `openstack catalog show identity`";
+                let message = "auth_url does not point to version 3 of Keystone: see `openstack catalog show identity`";
                 // A proxy in front of Keystone also returns 404 while it has no route.
                 let is_proxy = answer.status == 404;
                 let kind = if is_proxy { ErrorKind::Transient } else { ErrorKind::Permanent };
@@ -247,7 +247,7 @@ mod tests {
     #[tokio::test]
     async fn change_past_its_deadline_is_not_sent() {
         let since = Instant::now().checked_sub(CHANGE_DELAY_MAX * 2);
-        let problem = Some((ErrorKind::Transient, "asked for the change again"));
+        let problem = Some((ErrorKind::Transient, "retrying the change"));
         check((1, since), vec![(LOGIN, 201)], problem).await;
     }
 }

@@ -209,7 +209,7 @@ async fn machine_boots_from_a_volume_if_the_flavors_disk_is_too_small() {
     }
 }
 
-/// Of two servers with one key the older is the VM's. nova lists the newest first, and may list it twice.
+/// If two servers share a key, the VM uses the older. nova lists the newest first, and may list a server twice.
 #[tokio::test]
 async fn servers_are_listed_oldest_first_without_duplicates() {
     let stand = Stand::start(json!([])).await;

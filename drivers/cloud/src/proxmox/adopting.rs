@@ -60,7 +60,7 @@ fn read(config: &Config) -> Examined {
     }
     if protected {
         lost.push(
-            "the protection in Proxmox VE: it stays; remove it there before you delete the VM"
+            "deletion protection in Proxmox VE: it stays; remove it there before you delete the VM"
                 .to_owned(),
         );
     }

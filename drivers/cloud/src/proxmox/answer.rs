@@ -78,17 +78,17 @@ pub(super) fn refused(status: u16, text: &str, changes: bool) -> DriverError {
         (_, None) => ErrorKind::Transient,
     };
     let remedy = match kind == ErrorKind::Auth {
-        true => "; check that the API token is there, has not expired, and has the rights",
+        true => "; check that the API token exists, has not expired, and has the privileges",
         false => "",
     };
-    DriverError::new(kind, format!("Proxmox VE answers: {text}{remedy}"))
+    DriverError::new(kind, format!("Proxmox VE returned: {text}{remedy}"))
 }
 
 /// Deserializes a number, which may be a string or a boolean. Fractions, such as a container's half CPU, are rounded
 /// down.
 pub(super) fn number<'de, D: Deserializer<'de>>(from: D) -> Result<u64, D::Error> {
     let value = Value::deserialize(from)?;
-    whole(&value).ok_or_else(|| D::Error::custom(format!("{value} is no whole number")))
+    whole(&value).ok_or_else(|| D::Error::custom(format!("{value} is not an integer")))
 }
 
 /// The whole part of a number.

@@ -59,7 +59,7 @@ impl Proxmox {
             return self.set(path, &[("protection", "0".to_owned())]).await;
         }
         let message = format!(
-            "VM {id} is protected in Proxmox VE; to have it deleted, run `qm set {id} --protection 0` on its node"
+            "VM {id} is protected in Proxmox VE; to allow deletion, run `qm set {id} --protection 0` on its node"
         );
         Err(DriverError::new(ErrorKind::Permanent, message))
     }

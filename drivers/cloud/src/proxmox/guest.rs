@@ -140,7 +140,7 @@ pub(super) fn given_up(machine: Machine, key: Key, notes: &str) -> Machine {
     if !is_unfinished(notes) {
         return Machine { key, ..machine };
     }
-    let fault = Some(Reason::new(Cause::Other, "it was begun and never finished"));
+    let fault = Some(Reason::new(Cause::Other, "its creation was never finished"));
     Machine { key, machine: String::new(), state: State::Broken, fault, ..machine }
 }
 

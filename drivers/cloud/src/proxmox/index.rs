@@ -36,8 +36,8 @@ impl Index {
             // If a node has not reported for five minutes, the list has only the numbers of its VMs.
             if let Some(Guest { vmid, node, .. }) = vms().find(|it| it.name.is_empty()) {
                 let message = format!(
-                    "Proxmox VE does not say whether VM {vmid} on node {node} is template {called}: check that the node is up, and \
-                     that pvestatd runs on it"
+                    "Proxmox VE does not report whether VM {vmid} on node {node} is template {called}: check that \
+                     the node is up, and that pvestatd runs on it"
                 );
                 return DriverError::new(ErrorKind::Transient, message);
             }

@@ -24,7 +24,7 @@ const PATIENCE: Duration = Duration::from_secs(40);
 
 pub(super) fn size(machine: &str) -> Result<Size, DriverError> {
     Size::named(machine).ok_or_else(|| {
-        let message = format!("{machine} is no size; it must be like 2x4096");
+        let message = format!("{machine} is not a size; use one such as 2x4096");
         DriverError::new(ErrorKind::Permanent, message)
     })
 }

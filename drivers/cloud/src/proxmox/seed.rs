@@ -9,8 +9,8 @@ use serde_json::Value;
 use super::session::encode;
 
 const HEADER: &str = "#cloud-config";
-const REMEDY: &str = "of user data it takes `user`, `ssh_authorized_keys` and `package_upgrade`; put the rest into the template, \
-                      or into a snippet that the template names with `cicustom`";
+const REMEDY: &str = "in user data it supports only `user`, `ssh_authorized_keys` and `package_upgrade`; put the \
+                      rest into the template, or into a snippet that the template names with `cicustom`";
 
 /// Returns the options equivalent to the user data. Fails if a field has no equivalent.
 pub(super) fn options(user_data: &[u8]) -> Result<Vec<(&'static str, String)>, DriverError> {
@@ -18,7 +18,7 @@ pub(super) fn options(user_data: &[u8]) -> Result<Vec<(&'static str, String)>, D
         return Ok(Vec::new());
     }
     let text = std::str::from_utf8(user_data).ok().filter(|text| text.starts_with(HEADER));
-    let text = text.ok_or_else(|| refused("takes neither scripts nor archives".to_owned()))?;
+    let text = text.ok_or_else(|| refused("supports neither scripts nor archives".to_owned()))?;
     let fields: Option<BTreeMap<String, Value>> =
         serde_saphyr::from_str(text).map_err(|error| {
             let line = error.location().map(|it| format!(" in line {}", it.line()));
@@ -82,7 +82,7 @@ mod tests {
         check(keys, Ok(&[("ciupgrade", "1"), ("ciuser", "ann"), ("sshkeys", encoded)]));
         check(
             "#cloud-config\nruncmd: [ls]\nuser: {name: a}\n",
-            Err("`runcmd`, `user`; of user data"),
+            Err("`runcmd`, `user`; in user data"),
         );
         check("#!/bin/sh\nls\n", Err("neither scripts"));
         check("#cloud-config\n\t- [", Err("cannot read the YAML"));

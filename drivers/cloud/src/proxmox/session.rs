@@ -81,7 +81,7 @@ impl Session {
     ) -> Result<T, DriverError> {
         let said = self.send(name, Method::GET, path, String::new()).await?;
         serde_json::from_value(said).map_err(|error| {
-            let message = format!("Proxmox VE answers {name} with what cannot be read: {error}");
+            let message = format!("cannot parse Proxmox VE's response to {name}: {error}");
             DriverError::new(ErrorKind::Transient, message)
         })
     }
@@ -163,7 +163,7 @@ impl Session {
                 return if is_done { Ok(()) } else { refused() };
             }
             if Instant::now() + pause > until {
-                return Err(unknown("Proxmox VE is still busy with it; it is looked at again"));
+                return Err(unknown("Proxmox VE has not finished the task yet; checking again later"));
             }
             tokio::time::sleep(pause).await;
             pause = (pause * 2).min(PAUSE.1);
@@ -205,8 +205,8 @@ impl Session {
             return error;
         }
         let message = format!(
-            "{} shows a certificate that does not count: add the cluster's /etc/pve/pve-root-ca.pem to the credentials, or the \
-             fingerprint of the node's certificate ({})",
+            "{} presents an untrusted certificate: add the cluster's /etc/pve/pve-root-ca.pem to the credentials, or \
+             the fingerprint of the node's certificate ({})",
             self.url, error.message
         );
         DriverError::new(error.kind, message)

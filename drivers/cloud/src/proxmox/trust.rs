@@ -36,7 +36,7 @@ pub(super) fn of(credentials: &Credentials) -> Result<Option<ClientConfig>, Prob
     let mut roots = RootCertStore::empty();
     for authority in authorities {
         let damaged =
-            || Problem("a certificate is none of an authority: use pve-root-ca.pem".into());
+            || Problem("a certificate is not a valid CA certificate: use pve-root-ca.pem".into());
         let certificate = STANDARD.decode(authority).map_err(|_| damaged())?;
         roots.add(CertificateDer::from(certificate)).map_err(|_| damaged())?;
     }

@@ -81,8 +81,9 @@ impl Plan {
             Some(Plan { node, files, disks, nodes })
         };
         all.iter().find_map(of_node).ok_or_else(|| {
-            let message = "no storage of Proxmox VE takes disks to import: in its web interface, under Datacenter, Storage, add \
-                           `Import` to the content of one that is a directory (this needs Proxmox VE 8.4 or later)";
+            let message = "no Proxmox VE storage accepts disk imports: in its web interface, under Datacenter, \
+                           Storage, add `Import` to the content of one that is a directory (this needs \
+                           Proxmox VE 8.4 or later)";
             DriverError::new(ErrorKind::Permanent, message)
         })
     }
@@ -229,8 +230,8 @@ impl Proxmox {
 fn busy(begun: &Guest) -> DriverError {
     let Guest { vmid, node, lock, .. } = begun;
     let message = format!(
-        "Proxmox VE is still making the template, VM {vmid} on node {node} ({lock}); try again when that has ended. If it has given \
-         up, run `qm unlock {vmid}` there, and delete the VM"
+        "Proxmox VE is still creating the template, VM {vmid} on node {node} ({lock}); try again when that has \
+         ended. If it has given up, run `qm unlock {vmid}` there, and delete the VM"
     );
     DriverError::new(ErrorKind::Conflict, message)
 }

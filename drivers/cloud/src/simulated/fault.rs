@@ -97,5 +97,5 @@ pub(super) fn refusal(kind: ErrorKind) -> DriverError {
 
 /// Builds the error for a lost response.
 pub(super) fn lost() -> DriverError {
-    DriverError::new(ErrorKind::Ambiguous, "the answer of the simulated cloud was lost")
+    DriverError::new(ErrorKind::Ambiguous, "the response of the simulated cloud was lost")
 }

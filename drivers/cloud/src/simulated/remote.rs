@@ -39,14 +39,14 @@ impl Remote {
     async fn ask<T: DeserializeOwned>(&self, ask: Ask) -> Result<T, DriverError> {
         let (call, changes) = ask.name();
         let body = serde_json::to_vec(&ask).map_err(|error| {
-            DriverError::new(ErrorKind::Permanent, format!("cannot write the request: {error}"))
+            DriverError::new(ErrorKind::Permanent, format!("cannot build the request: {error}"))
         })?;
         let headers = vec![("content-type", "application/json".to_owned())];
         let (method, url) = (Method::POST, self.url.clone());
         let answer = self.http.send(Request { call, method, url, headers, body, changes }).await?;
         if answer.status < 300 {
             return serde_json::from_slice(&answer.body).map_err(|error| {
-                answer.refusal(changes, &[], "", &format!("what cannot be read ({error})"))
+                answer.refusal(changes, &[], "", &format!("invalid response ({error})"))
             });
         }
         let said: Refusal = serde_json::from_slice(&answer.body).unwrap_or_default();

@@ -12,7 +12,7 @@ use crate::{Account, Cloud};
 /// Serializes a response as JSON.
 fn write(answer: &impl Serialize) -> Result<Vec<u8>, DriverError> {
     let failed = |error: serde_json::Error| {
-        DriverError::new(ErrorKind::Permanent, format!("cannot write the answer: {error}"))
+        DriverError::new(ErrorKind::Permanent, format!("cannot serialize the response: {error}"))
     };
     serde_json::to_vec(answer).map_err(failed)
 }

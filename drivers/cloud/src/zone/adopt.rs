@@ -127,7 +127,7 @@ impl ZoneDriver {
         let listing = self.region.machines().await?;
         let is_it = |it: &&Machine| it.state != State::Ended && is_of(order.vm, &it.id);
         let found = listing.machines.iter().find(is_it);
-        let gone = || permanent("the machine is gone from the provider; delete the VM".to_owned());
+        let gone = || permanent("the machine no longer exists at the provider; delete the VM".to_owned());
         let id = &found.ok_or_else(gone)?.id;
         self.answer(self.change()?, adopting.mark(id, &key)).await?;
         tokio::time::sleep(CONTESTED).await;
@@ -139,7 +139,7 @@ impl ZoneDriver {
             }
             Some(its) => Err(permanent(taken(&machine.name, &its))),
             None => {
-                let message = format!("machine {id} does not show its new tags yet; looking again");
+                let message = format!("machine {id} does not show its new tags yet; retrying");
                 Err(DriverError::new(ErrorKind::Ambiguous, message))
             }
         }

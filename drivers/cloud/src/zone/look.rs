@@ -40,7 +40,7 @@ pub(super) enum Look {
 
 /// Builds the error for a machine that may still appear.
 pub(super) fn doubt(vm: VmId) -> DriverError {
-    let message = format!("the machine of VM {vm} may still turn up; looking for it for {LATE:?}");
+    let message = format!("the machine of VM {vm} is not listed yet but may still appear; waiting up to {LATE:?}");
     DriverError::new(ErrorKind::Ambiguous, message)
 }
 
@@ -174,7 +174,7 @@ impl ZoneDriver {
                 None => trace.guest.see(State::Ended),
             };
             let observed = observed.ok_or_else(|| {
-                let message = format!("the machine of VM {vm} is being made or changed");
+                let message = format!("the machine of VM {vm} is being created or changed");
                 DriverError::new(ErrorKind::Transient, message)
             })?;
             let (fence, guest) = (trace.fence, &trace.guest);
@@ -244,7 +244,7 @@ impl ZoneDriver {
                     tracing::error!(vm = %key.vm, zone = self.zone, kept = kept.id, machine = twin.id, "two machines were rented for one VM; deleting the second");
                 }
                 if let Err(error) = self.delete(&key, Some(&twin.id)).await {
-                    tracing::warn!(machine = twin.id, %error, "cannot delete a machine that no VM wants; retrying");
+                    tracing::warn!(machine = twin.id, %error, "cannot delete an unwanted machine; retrying");
                 }
             }
         }

@@ -210,7 +210,7 @@ impl Memory {
         };
         self.of(order.vm, |trace| {
             if trace.left.is_some_and(|left| order.fence <= left) {
-                return Err(fenced("its machine was given up under this fence".to_owned()));
+                return Err(fenced("the VM's machine was released or orphaned under this fence".to_owned()));
             }
             if trace.since != Some(since) {
                 trace.since = Some(since);

@@ -46,7 +46,7 @@ pub(super) fn may_have_happened(kind: ErrorKind) -> bool {
 }
 
 fn reason(machine: &Machine) -> &str {
-    machine.fault.as_ref().map_or("the cloud does not say why", |reason| &reason.message)
+    machine.fault.as_ref().map_or("the cloud gives no reason", |reason| &reason.message)
 }
 
 /// The error for a machine that the cloud accepted and could not launch. Only a lack of capacity or quota affects other VMs.
@@ -166,13 +166,13 @@ impl ZoneDriver {
         // Deletion takes several requests, and must end with the lease: afterwards another node may rent under this
         // key.
         let deleted = tokio::time::timeout((self.left)(), self.delete(&key, None)).await;
-        let late = || DriverError::new(ErrorKind::Ambiguous, "the lease of the zone has ended");
+        let late = || DriverError::new(ErrorKind::Ambiguous, "the zone's lease has expired");
         if let Err(error) = deleted.unwrap_or_else(|_| Err(late())) {
             // Keep the error retryable, or the VM would fail and the leftovers would leak.
             let is_final = error.kind == ErrorKind::Permanent;
             let kind = if is_final { ErrorKind::Transient } else { error.kind };
             let message = format!(
-                "cannot delete what is left of a machine that was not made: {}",
+                "cannot delete the leftovers of a machine that failed to launch: {}",
                 error.message
             );
             return Err(DriverError::new(kind, message));
@@ -280,7 +280,7 @@ impl ZoneDriver {
         if (self.left)() >= LEASE_LEFT {
             return Ok(self.region.change());
         }
-        let message = format!("this node's lease of {} is about to end; retrying", self.zone);
+        let message = format!("this node's lease of {} is about to expire; retrying", self.zone);
         Err(DriverError::new(ErrorKind::Transient, message))
     }
 
@@ -290,7 +290,7 @@ impl ZoneDriver {
         _change: Change<'_>,
         request: impl Future<Output = Result<T, DriverError>>,
     ) -> Result<T, DriverError> {
-        let late = || DriverError::new(ErrorKind::Ambiguous, format!("no answer in {ANSWERS:?}"));
+        let late = || DriverError::new(ErrorKind::Ambiguous, format!("no response in {ANSWERS:?}"));
         tokio::time::timeout(ANSWERS, request).await.unwrap_or_else(|_| Err(late()))
     }
 
