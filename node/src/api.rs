@@ -10,6 +10,7 @@ mod service;
 // Every request passes these layers before its handler.
 mod auth;
 mod measure;
+mod middleware;
 
 // HTTP beside gRPC: REST, the dashboard's files and service discovery.
 mod discovery;
@@ -54,7 +55,7 @@ use raft_store::{Consistency, Store};
 use tonic::Status;
 
 use crate::{files::Files, metrics::Node, sign_in::SignIns};
-use measure::Methods;
+use middleware::Middleware;
 use visible::Visible;
 
 /// Largest request body, bytes.
@@ -154,13 +155,7 @@ pub(crate) fn router(api: Api, store: Store) -> axum::Router {
     }
     let plain = rest::plain_routes(&api, &store);
     let router = grpc.into_axum_router().reset_fallback().merge(plain);
-    let state = (store, api.limits.clone());
-    rest::with_rest(router, &api)
-        .layer(axum::middleware::from_fn(pages::serve))
-        .layer(axum::middleware::from_fn(rest::serve))
-        .layer(axum::middleware::from_fn_with_state(Arc::new(state), auth::admit))
-        .layer(axum::middleware::from_fn_with_state(
-            Arc::new(Methods::of_the_api()),
-            measure::measure,
-        ))
+    let middleware = Middleware::new(store, api.limits.clone());
+    let layer = axum::middleware::from_fn_with_state(Arc::new(middleware), middleware::handle);
+    rest::with_rest(router, &api).layer(layer)
 }

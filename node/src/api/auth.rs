@@ -1,4 +1,4 @@
-//! Authentication and authorization, as one layer in front of gRPC and REST. Each call declares the role that it needs
+//! Authentication and authorization, in front of gRPC and REST. Each call declares the role that it needs
 //! in its .proto file.
 
 mod cookie;
@@ -11,16 +11,10 @@ pub(crate) use limits::RateLimits;
 
 use std::{
     net::{IpAddr, Ipv4Addr},
-    sync::Arc,
     time::Duration,
 };
 
-use axum::{
-    body::Body,
-    extract::{Request, State},
-    middleware::Next,
-    response::Response,
-};
+use axum::{body::Body, extract::Request, response::Response};
 use domain::{
     name::Name,
     principal::{Principal, Role},
@@ -102,12 +96,13 @@ fn needs(verb: &Verb, path: &str, is_here: bool) -> Needs {
     }
 }
 
-pub(crate) async fn admit(
-    State(shared): State<Arc<(Store, Arc<RateLimits>)>>,
+/// Passes a request to `next` if its caller is authorized and within the rate limits.
+pub(crate) async fn admit<F: Future<Output = Response>>(
+    store: &Store,
+    limits: &RateLimits,
     mut request: Request,
-    next: Next,
+    next: impl FnOnce(Request) -> F,
 ) -> Response {
-    let (store, limits) = &*shared;
     let address =
         request.extensions().get::<TcpConnectInfo>().and_then(TcpConnectInfo::remote_addr);
     let address = address.map_or(IpAddr::V4(Ipv4Addr::UNSPECIFIED), |address| address.ip());
@@ -138,7 +133,7 @@ pub(crate) async fn admit(
         if let Err(status) = limits.count_failed(address) {
             return refuse(status);
         }
-        let newest = store.read(Consistency::Linearizable);
+        let newest = Box::pin(store.read(Consistency::Linearizable));
         identified = match tokio::time::timeout(CATCH_UP_TIMEOUT, newest).await {
             Ok(Ok(view)) => identify(&view, request.headers()),
             // Without a fresh state, a wrong credential looks like a new one.
@@ -153,12 +148,12 @@ pub(crate) async fn admit(
         Ok(caller) => match caller.may(needs) {
             Ok(()) => {
                 Gate::new(store.clone()).note_use(&caller);
-                CALLER.scope(caller, next.run(request)).await
+                CALLER.scope(caller, next(request)).await
             }
             Err(status) => refuse(status),
         },
         // Anonymous requests have a timeout. For a stream it covers only the start of the response.
-        Err(_) if open => match tokio::time::timeout(STRANGERS_PATIENCE, next.run(request)).await {
+        Err(_) if open => match tokio::time::timeout(STRANGERS_PATIENCE, next(request)).await {
             Ok(response) => response,
             Err(_) => refuse(Status::deadline_exceeded("the request timed out")),
         },
@@ -182,9 +177,12 @@ pub(crate) fn is_grpc(headers: &HeaderMap) -> bool {
 }
 
 /// Enforces the caller's `grpc-timeout`, up to the response's headers.
-pub(crate) async fn in_time(request: Request, next: Next) -> Response {
-    let Some(limit) = timeout_of(request.headers()) else { return next.run(request).await };
-    match tokio::time::timeout(limit, next.run(request)).await {
+pub(crate) async fn in_time<F: Future<Output = Response>>(
+    request: Request,
+    next: impl FnOnce(Request) -> F,
+) -> Response {
+    let Some(limit) = timeout_of(request.headers()) else { return next(request).await };
+    match tokio::time::timeout(limit, next(request)).await {
         Ok(response) => response,
         Err(_) => Status::deadline_exceeded("the caller's deadline passed").into_http::<Body>(),
     }

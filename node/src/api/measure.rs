@@ -2,11 +2,7 @@
 
 use std::{collections::HashMap, sync::Arc, time::Instant};
 
-use axum::{
-    extract::{Request, State},
-    middleware::Next,
-    response::Response,
-};
+use axum::{extract::Request, response::Response};
 use domain::trace::Trace;
 use proto::{METHODS, Method};
 use telemetry::{
@@ -88,17 +84,17 @@ impl Methods {
 }
 
 /// Records a request when the response's headers are ready. Later errors of a stream are not counted.
-pub(super) async fn measure(
-    State(methods): State<Arc<Methods>>,
+pub(super) async fn measure<F: Future<Output = Response>>(
+    methods: &Methods,
     request: Request,
-    next: Next,
+    next: impl FnOnce(Request) -> F,
 ) -> Response {
     let grpc = auth::is_grpc(request.headers());
     let series = methods.of(&request, grpc).clone();
     let brought = request.headers().get("traceparent").and_then(|value| value.to_str().ok());
     let under_way = methods.under_way[usize::from(grpc)].enter();
     let (place, mut asked) = Asked::begin(series, brought.and_then(Trace::parse), Some(under_way));
-    let response = trace::within(place, next.run(request)).await;
+    let response = trace::within(place, next(request)).await;
     asked.code = if grpc { grpc_code(&response) } else { rest_code(&response) };
     response
 }

@@ -6,7 +6,6 @@ use axum::{
     Router,
     body::{Body, Bytes, HttpBody as _},
     extract::Request,
-    middleware::Next,
     response::{IntoResponse, Response},
     routing::get,
 };
@@ -97,17 +96,17 @@ pub(super) fn response(status: &Status) -> Response {
     (code, kind, body.to_string()).into_response()
 }
 
-/// Applies the deadline to gRPC requests, and body limits, error format and compression to REST requests.
-pub(super) async fn serve(request: Request, next: Next) -> Response {
-    if auth::is_grpc(request.headers()) {
-        return auth::in_time(request, next).await;
-    }
+/// Applies body limits, the error format and compression to a REST request.
+pub(super) async fn serve<F: Future<Output = Response>>(
+    request: Request,
+    next: impl FnOnce(Request) -> F,
+) -> Response {
     // Compress only GETs. Other responses may hold a new secret beside names chosen by others, and the compressed size
     // could leak it (BREACH).
     let packs = request.method() == Verb::GET && gzip::is_taken(request.headers());
     let (verb, uri) = (request.method().clone(), request.uri().clone());
     let (response, body) = match taken_in(request).await {
-        Ok((request, body)) => (next.run(request).await, body),
+        Ok((request, body)) => (next(request).await, body),
         Err(refusal) => (refusal, Bytes::new()),
     };
     in_form(readable(response, &Asked { verb, uri, body }).await, packs).await
@@ -273,7 +272,10 @@ fn detail(detail: ErrorDetail) -> Option<Value> {
 
 #[cfg(test)]
 mod tests {
-    use axum::{middleware, routing::post};
+    use axum::{
+        middleware::{self, Next},
+        routing::post,
+    };
     use futures_util::{StreamExt, stream};
     use tower::ServiceExt;
 
