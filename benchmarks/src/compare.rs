@@ -1,4 +1,4 @@
-//! Compares builds of NovaCron by turns, with the loads of rows 1, 3, 4, 8 and 13.
+//! Compares builds of NovaCron by turns, with the loads of rows 1, 3, 4, 5, 8 and 13.
 
 use std::{
     path::{Path, PathBuf},
@@ -53,7 +53,9 @@ impl Table {
 /// Measures each build `rounds` times. A build is a directory with the programs.
 pub(crate) async fn compare(builds: &[PathBuf], extent: &Extent, with_idle: bool) -> Result<()> {
     let mut table = Table::default();
-    let turns = || (0..extent.rounds).flat_map(|_| builds.iter().enumerate());
+    // Each round begins with another build, so that none profits from its position.
+    let order = |round| builds.iter().enumerate().cycle().skip(round).take(builds.len());
+    let turns = || (0..extent.rounds).flat_map(order);
     for (build, programs) in turns() {
         let ours = with_vms(programs, extent).await?;
         for (name, value) in loads(&ours, extent).await? {
@@ -89,6 +91,8 @@ async fn with_vms(programs: &Path, extent: &Extent) -> Result<Ours> {
 /// Runs each load once. Creating VMs comes last, because it leaves work behind.
 async fn loads(ours: &Ours, extent: &Extent) -> Result<Vec<(String, f64)>> {
     let lasting = extent.lasting.divided(2);
+    // The list's filter needs the labels that the mixed load changes.
+    let (_, whole) = lists::times(ours, extent.vms, 3).await?;
     let askers = mixed::askers(ours, extent.vms).await?;
     let seen = pace(askers, mixed::PER_S, extent.mixed.min(Duration::from_secs(8))).await?;
     let case = format!("{} requests a second", mixed::PER_S);
@@ -96,6 +100,7 @@ async fn loads(ours: &Ours, extent: &Extent) -> Result<Vec<(String, f64)>> {
         (format!("{case}: µs"), seen.processors_us),
         (format!("{case}: p95, ms"), seen.p95_ms),
     ];
+    figures.extend(median(&whole).map(|ms| ("list of all VMs: ms".to_owned(), ms)));
     Lock::named(Maker::calls(ours.clients(1).await?.remove(0)), KEY).ask().await?;
     for kind in ["stale read", "read", "lock", "label", "create"] {
         for count in &extent.clients {
