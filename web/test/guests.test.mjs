@@ -85,8 +85,8 @@ test("a console takes the keys as soon as it is connected, and shows its last li
 });
 
 test("a second console is read-only, and shows why", async () => {
-  const { frame } = await visit("console", (socket) => socket.close({ code: 1011, reason: "somebody else is attached to the console" }));
-  await frame.getByText("somebody else is attached to the console. You see what the guest writes.").waitFor();
+  const { frame } = await visit("console", (socket) => socket.close({ code: 1011, reason: "another client is attached to the console" }));
+  await frame.getByText("another client is attached to the console. You see what the guest writes.").waitFor();
   await frame.getByRole("button", { name: "Connect" }).waitFor();
 });
 

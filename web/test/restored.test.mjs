@@ -34,7 +34,7 @@ test("secrets are unlocked with the recovery key, and with no other", async () =
   const send = dialog.getByRole("button", { name: "Unlock secrets" });
   await dialog.getByLabel("Recovery key").fill("wrong");
   await send.click();
-  await dialog.getByText("is no recovery key").waitFor();
+  await dialog.getByText("is not a recovery key").waitFor();
   await dialog.getByLabel("Recovery key").fill(recoveryKey);
   await send.click();
   await page.getByText("ready", { exact: true }).waitFor();

@@ -17,11 +17,18 @@ use novacron_domain::{
 
 use crate::{sample::commands, world::id};
 
-/// The name of a command, such as `vm.create`, from its two enum variants.
+/// The name of a command, such as `vm.create`, from the stored names of its two enum variants.
 fn name_of(command: &Command) -> String {
-    let shown = format!("{command:?}");
-    let mut words = shown.split(|c: char| !c.is_alphanumeric());
-    named(words.next().unwrap(), words.next().unwrap())
+    let bytes = encode(command);
+    let (resource, rest) = variant(&bytes);
+    named(resource, variant(rest).0)
+}
+
+/// Splits off an encoded variant's name: a short string, alone or as the key of a map with one entry.
+fn variant(bytes: &[u8]) -> (&str, &[u8]) {
+    let bytes = bytes.strip_prefix(&[0x81]).unwrap_or(bytes);
+    let (name, rest) = bytes[1..].split_at(usize::from(bytes[0] & 0x1f));
+    (str::from_utf8(name).unwrap(), rest)
 }
 
 fn named(noun: &str, verb: &str) -> String {

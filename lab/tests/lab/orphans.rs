@@ -70,7 +70,7 @@ async fn guests_outlive_their_cluster() {
     assert!(said.contains("stop the node first"), "{said}");
     cluster.kill(0).unwrap();
     let said = cluster.novacron(0, &["node", "adopt-host", "h1"]).unwrap();
-    assert!(said.contains("2 VMs, of which 2 run"), "{said}");
+    assert!(said.contains("2 VMs (2 running)"), "{said}");
     cluster.run(0).unwrap();
     let access = cluster.access_of(0, "new.json").unwrap();
     cluster.write_access(&access).unwrap();
@@ -82,7 +82,7 @@ async fn guests_outlive_their_cluster() {
 
     let delete = ["host", "delete-orphan", "h1", web.as_str()];
     let said = cluster.novacron(0, &delete).unwrap_err().to_string();
-    assert!(said.contains("runs"), "{said}");
+    assert!(said.contains("is running"), "{said}");
     cluster.novacron(0, &[&delete[..], &["--end-guest"]].concat()).unwrap();
     assert_eq!(cluster.guests(0).len(), 1);
     assert!(!cluster.instance_directory(0, &web).exists());
@@ -91,7 +91,7 @@ async fn guests_outlive_their_cluster() {
     // `empty-host` refuses a host that belongs to the node.
     cluster.kill(0).unwrap();
     let said = cluster.novacron(0, &["node", "empty-host", "h1", "--yes"]).unwrap_err().to_string();
-    assert!(said.contains("are its own"), "{said}");
+    assert!(said.contains("owns its disks"), "{said}");
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -244,7 +244,7 @@ async fn a_stopped_guest_is_an_alert_in_alertmanager_until_it_runs_again() {
     })
     .await;
     assert_eq!(hook.heard("db-down"), ["firing", "resolved"]);
-    assert!(notices(&client).await.iter().all(|notice| notice.message == "told people, chat"));
+    assert!(notices(&client).await.iter().all(|notice| notice.message == "notified people, chat"));
     lab.cluster.stop().await;
 }
 

@@ -178,7 +178,7 @@ async fn refused_host_is_retried_with_a_backoff() {
         });
         let why = call.await.unwrap().nodes.remove(0).hosts_not_taken_up.remove("host-0001");
         if let Some(why) = why {
-            assert!(why.contains("exists already") && why.contains("node n1 controls"), "{why}");
+            assert!(why.contains("exists already") && why.contains("node n1 drives"), "{why}");
             break;
         }
         assert!(begun.elapsed() < PATIENCE, "the status does not list the refused host");

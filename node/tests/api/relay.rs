@@ -195,7 +195,7 @@ async fn ticket_opens_one_connection_to_one_guest() {
         }
         // A console allows one connection, a screen several.
         let mut second = house.connect(NODE, &house.ticket(vm, to).await, "").await.unwrap();
-        let busy = (1011, "somebody else is attached to the console".to_owned());
+        let busy = (1011, "another client is attached to the console".to_owned());
         let expected = if to == "console" { Err(busy) } else { Ok(format!("{to} of {vm}")) };
         assert_eq!(hear(&mut second).await, expected);
     }

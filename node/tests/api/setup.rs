@@ -38,7 +38,7 @@ async fn a_failed_join_names_its_cause() {
         assert!(error.contains(expected), "{expected:?} is missing in {error:?}");
     };
 
-    check(join_as("a", "nonsense").await, "this is no join token");
+    check(join_as("a", "nonsense").await, "this is not a join token");
     // An expired token. The error suggests comparing the clocks.
     let short = token("", 1).await;
     tokio::time::sleep(std::time::Duration::from_millis(1_100)).await;
@@ -57,7 +57,7 @@ async fn a_failed_join_names_its_cause() {
     // No node responds.
     let mut nobody = JoinSecret::parse(&token("", 60).await).unwrap();
     nobody.addresses = vec!["127.0.0.1:9".to_owned()];
-    check(join_as("a", &nobody.to_string()).await, "no node of the cluster could be asked");
+    check(join_as("a", &nobody.to_string()).await, "no node of the cluster could be reached");
 
     let good = token("", 60).await;
     // The host's name is taken. This does not use up the token.
